@@ -69,5 +69,7 @@ ADVICE = {
     "KEY_REQUIRED": "give every record a key, or write to a topic without compaction",
     "NOT_COMPACTED": "switch compaction on with `almadia topics alter TOPIC --config compaction=on`, which removes the older records of each key",
     "SEGMENT_PENDING": "try again; `almadia partitions describe TOPIC` shows what is missing",
-    "VALUE_NOT_FOUND": "check the key, or name the partition"
+    "VALUE_NOT_FOUND": "check the key, or name the partition",
+    "OBJECT_STORE_UNAVAILABLE": "mend that cause and try again; `almadia doctor` shows which brokers are affected",
+    "OBJECT_STORE_UNUSABLE": "mend that cause, and repeat the command"
 }

@@ -204,6 +204,24 @@ initial-brokers: 1=127.0.0.1:9401
 # Bytes per second that this broker spends on compaction and on making segments; 0 means no limit.
 # segment-rate: 100MiB
 
+# Where topics with tiering upload: s3://BUCKET/PREFIX or file:DIRECTORY. All brokers need the same store. The default,
+# objects/ in the data directory, serves a single broker.
+# object-store: s3://streams/production
+
+# The URL of a store other than Amazon's, and the bucket's region.
+# object-endpoint: https://s3.example.org
+# object-region: eu-west-1
+
+# The only source of the bucket's key: file:PATH, env, web-identity or instance.
+# object-credentials: file:/etc/almadia/s3-credentials
+
+# Memory for reads from the object store.
+# object-cache-bytes: 64MiB
+
+# How long trimmed and replaced segments stay in the object store, and how long a deleted topic can be restored.
+# object-keep-ms: 3600000
+# object-keep-deleted-ms: 86400000
+
 # Writes are refused when the data disk has less free space than this. Reads and requests that free space still work. "auto"
 # is the space that the store needs for compaction, plus up to 512MiB.
 # disk-reserve-bytes: auto

@@ -17,6 +17,9 @@ REPLICA_ROLE_FOLLOWER: ReplicaRole
 REPLICA_ROLE_LEADER: ReplicaRole
 REPLICA_ROLE_LEARNER: ReplicaRole
 REPLICA_ROLE_UNSPECIFIED: ReplicaRole
+TIERING_OFF: Tiering
+TIERING_ON: Tiering
+TIERING_UNSPECIFIED: Tiering
 TOPIC_COMPRESSION_ANY: TopicCompression
 TOPIC_COMPRESSION_GZIP: TopicCompression
 TOPIC_COMPRESSION_LZ4: TopicCompression
@@ -45,20 +48,24 @@ class CompactPartitionResponse(_message.Message):
     def __init__(self, compacted_before: _Optional[int] = ..., high_watermark: _Optional[int] = ..., removed_records: _Optional[int] = ..., removed_bytes: _Optional[int] = ...) -> None: ...
 
 class CreateTopicRequest(_message.Message):
-    __slots__ = ["assignments", "topic", "validate_only"]
+    __slots__ = ["assignments", "restore_from", "topic", "validate_only"]
     ASSIGNMENTS_FIELD_NUMBER: _ClassVar[int]
+    RESTORE_FROM_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
     assignments: _containers.RepeatedCompositeFieldContainer[ReplicaAssignment]
+    restore_from: str
     topic: Topic
     validate_only: bool
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., validate_only: bool = ..., assignments: _Optional[_Iterable[_Union[ReplicaAssignment, _Mapping]]] = ...) -> None: ...
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., validate_only: bool = ..., assignments: _Optional[_Iterable[_Union[ReplicaAssignment, _Mapping]]] = ..., restore_from: _Optional[str] = ...) -> None: ...
 
 class CreateTopicResponse(_message.Message):
-    __slots__ = ["topic"]
+    __slots__ = ["restored", "topic"]
+    RESTORED_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    restored: RestoredTopic
     topic: Topic
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ...) -> None: ...
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., restored: _Optional[_Union[RestoredTopic, _Mapping]] = ...) -> None: ...
 
 class DeleteTopicRequest(_message.Message):
     __slots__ = ["etag", "topic", "validate_only"]
@@ -158,7 +165,7 @@ class ListTopicsResponse(_message.Message):
     def __init__(self, topics: _Optional[_Iterable[_Union[Topic, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., stats: _Optional[_Mapping[str, TopicStats]] = ..., total_topics: _Optional[int] = ..., total_partitions: _Optional[int] = ..., total_stats: _Optional[_Union[TopicStats, _Mapping]] = ...) -> None: ...
 
 class Partition(_message.Message):
-    __slots__ = ["commit_index", "compacted_before", "compaction_late_ms", "group_id", "high_watermark", "leader_broker_id", "leaving_broker_ids", "log_bytes", "log_end_offset", "log_start_offset", "partition", "replicas", "segment_bytes", "segments", "target_broker_ids", "term", "topic"]
+    __slots__ = ["commit_index", "compacted_before", "compaction_late_ms", "group_id", "high_watermark", "leader_broker_id", "leaving_broker_ids", "log_bytes", "log_end_offset", "log_start_offset", "partition", "replicas", "segment_bytes", "segments", "target_broker_ids", "term", "topic", "upload_late_ms", "uploaded_bytes", "uploaded_local_bytes"]
     COMMIT_INDEX_FIELD_NUMBER: _ClassVar[int]
     COMPACTED_BEFORE_FIELD_NUMBER: _ClassVar[int]
     COMPACTION_LATE_MS_FIELD_NUMBER: _ClassVar[int]
@@ -176,6 +183,9 @@ class Partition(_message.Message):
     TARGET_BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
     TERM_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    UPLOADED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    UPLOADED_LOCAL_BYTES_FIELD_NUMBER: _ClassVar[int]
+    UPLOAD_LATE_MS_FIELD_NUMBER: _ClassVar[int]
     commit_index: int
     compacted_before: int
     compaction_late_ms: int
@@ -193,7 +203,10 @@ class Partition(_message.Message):
     target_broker_ids: _containers.RepeatedScalarFieldContainer[int]
     term: int
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., leader_broker_id: _Optional[int] = ..., term: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., commit_index: _Optional[int] = ..., replicas: _Optional[_Iterable[_Union[ReplicaState, _Mapping]]] = ..., group_id: _Optional[int] = ..., target_broker_ids: _Optional[_Iterable[int]] = ..., leaving_broker_ids: _Optional[_Iterable[int]] = ..., log_bytes: _Optional[int] = ..., segments: _Optional[int] = ..., segment_bytes: _Optional[int] = ..., compacted_before: _Optional[int] = ..., compaction_late_ms: _Optional[int] = ..., log_end_offset: _Optional[int] = ...) -> None: ...
+    upload_late_ms: int
+    uploaded_bytes: int
+    uploaded_local_bytes: int
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., leader_broker_id: _Optional[int] = ..., term: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., commit_index: _Optional[int] = ..., replicas: _Optional[_Iterable[_Union[ReplicaState, _Mapping]]] = ..., group_id: _Optional[int] = ..., target_broker_ids: _Optional[_Iterable[int]] = ..., leaving_broker_ids: _Optional[_Iterable[int]] = ..., log_bytes: _Optional[int] = ..., segments: _Optional[int] = ..., segment_bytes: _Optional[int] = ..., compacted_before: _Optional[int] = ..., compaction_late_ms: _Optional[int] = ..., log_end_offset: _Optional[int] = ..., uploaded_bytes: _Optional[int] = ..., uploaded_local_bytes: _Optional[int] = ..., upload_late_ms: _Optional[int] = ...) -> None: ...
 
 class PartitionImpact(_message.Message):
     __slots__ = ["bytes", "log_start_offset", "partition", "records"]
@@ -249,6 +262,50 @@ class ReplicaState(_message.Message):
     role: ReplicaRole
     def __init__(self, broker_id: _Optional[int] = ..., role: _Optional[_Union[ReplicaRole, str]] = ..., last_index: _Optional[int] = ..., durable_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., high_watermark: _Optional[int] = ..., reachable: bool = ..., lag_entries: _Optional[int] = ..., problem: _Optional[str] = ..., missing_segments: _Optional[int] = ...) -> None: ...
 
+class RestoreClusterRequest(_message.Message):
+    __slots__ = ["cluster_id", "validate_only"]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
+    validate_only: bool
+    def __init__(self, cluster_id: _Optional[str] = ..., validate_only: bool = ...) -> None: ...
+
+class RestoreClusterResponse(_message.Message):
+    __slots__ = ["catalog_time_ms", "groups", "security_was_enforced", "topics"]
+    CATALOG_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    GROUPS_FIELD_NUMBER: _ClassVar[int]
+    SECURITY_WAS_ENFORCED_FIELD_NUMBER: _ClassVar[int]
+    TOPICS_FIELD_NUMBER: _ClassVar[int]
+    catalog_time_ms: int
+    groups: int
+    security_was_enforced: bool
+    topics: _containers.RepeatedCompositeFieldContainer[RestoredTopic]
+    def __init__(self, catalog_time_ms: _Optional[int] = ..., topics: _Optional[_Iterable[_Union[RestoredTopic, _Mapping]]] = ..., groups: _Optional[int] = ..., security_was_enforced: bool = ...) -> None: ...
+
+class RestoreSource(_message.Message):
+    __slots__ = ["cluster_id", "group_ids"]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    GROUP_IDS_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
+    group_ids: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, cluster_id: _Optional[str] = ..., group_ids: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class RestoredTopic(_message.Message):
+    __slots__ = ["bytes", "incomplete_partitions", "newest_append_ms", "partitions", "records", "topic"]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    INCOMPLETE_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    NEWEST_APPEND_MS_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    RECORDS_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    bytes: int
+    incomplete_partitions: _containers.RepeatedScalarFieldContainer[int]
+    newest_append_ms: int
+    partitions: int
+    records: int
+    topic: str
+    def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[int] = ..., records: _Optional[int] = ..., bytes: _Optional[int] = ..., newest_append_ms: _Optional[int] = ..., incomplete_partitions: _Optional[_Iterable[int]] = ...) -> None: ...
+
 class RetentionImpact(_message.Message):
     __slots__ = ["bytes", "partitions", "records", "unknown_partitions"]
     BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -289,7 +346,7 @@ class Topic(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[int] = ..., replication_factor: _Optional[int] = ..., config: _Optional[_Union[TopicConfig, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., topic_id: _Optional[int] = ..., etag: _Optional[str] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class TopicConfig(_message.Message):
-    __slots__ = ["compaction", "compaction_deletes_ms", "compaction_max_age_ms", "compaction_min_age_ms", "compression", "dedup_window_ms", "durability", "max_batch_bytes", "max_record_bytes", "retention_bytes", "retention_group", "retention_group_max_bytes", "retention_records", "retention_time_ms"]
+    __slots__ = ["compaction", "compaction_deletes_ms", "compaction_max_age_ms", "compaction_min_age_ms", "compression", "dedup_window_ms", "durability", "local_retention_bytes", "local_retention_time_ms", "max_batch_bytes", "max_record_bytes", "restored_from", "retention_bytes", "retention_group", "retention_group_max_bytes", "retention_records", "retention_time_ms", "tiering", "tiering_lag_ms"]
     COMPACTION_DELETES_MS_FIELD_NUMBER: _ClassVar[int]
     COMPACTION_FIELD_NUMBER: _ClassVar[int]
     COMPACTION_MAX_AGE_MS_FIELD_NUMBER: _ClassVar[int]
@@ -297,13 +354,18 @@ class TopicConfig(_message.Message):
     COMPRESSION_FIELD_NUMBER: _ClassVar[int]
     DEDUP_WINDOW_MS_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
+    LOCAL_RETENTION_BYTES_FIELD_NUMBER: _ClassVar[int]
+    LOCAL_RETENTION_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     MAX_BATCH_BYTES_FIELD_NUMBER: _ClassVar[int]
     MAX_RECORD_BYTES_FIELD_NUMBER: _ClassVar[int]
+    RESTORED_FROM_FIELD_NUMBER: _ClassVar[int]
     RETENTION_BYTES_FIELD_NUMBER: _ClassVar[int]
     RETENTION_GROUP_FIELD_NUMBER: _ClassVar[int]
     RETENTION_GROUP_MAX_BYTES_FIELD_NUMBER: _ClassVar[int]
     RETENTION_RECORDS_FIELD_NUMBER: _ClassVar[int]
     RETENTION_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    TIERING_FIELD_NUMBER: _ClassVar[int]
+    TIERING_LAG_MS_FIELD_NUMBER: _ClassVar[int]
     compaction: Compaction
     compaction_deletes_ms: int
     compaction_max_age_ms: int
@@ -311,14 +373,19 @@ class TopicConfig(_message.Message):
     compression: TopicCompression
     dedup_window_ms: int
     durability: _record_pb2.Durability
+    local_retention_bytes: int
+    local_retention_time_ms: int
     max_batch_bytes: int
     max_record_bytes: int
+    restored_from: RestoreSource
     retention_bytes: int
     retention_group: str
     retention_group_max_bytes: int
     retention_records: int
     retention_time_ms: int
-    def __init__(self, durability: _Optional[_Union[_record_pb2.Durability, str]] = ..., max_batch_bytes: _Optional[int] = ..., compression: _Optional[_Union[TopicCompression, str]] = ..., dedup_window_ms: _Optional[int] = ..., retention_time_ms: _Optional[int] = ..., retention_bytes: _Optional[int] = ..., retention_records: _Optional[int] = ..., retention_group: _Optional[str] = ..., retention_group_max_bytes: _Optional[int] = ..., max_record_bytes: _Optional[int] = ..., compaction: _Optional[_Union[Compaction, str]] = ..., compaction_min_age_ms: _Optional[int] = ..., compaction_max_age_ms: _Optional[int] = ..., compaction_deletes_ms: _Optional[int] = ...) -> None: ...
+    tiering: Tiering
+    tiering_lag_ms: int
+    def __init__(self, durability: _Optional[_Union[_record_pb2.Durability, str]] = ..., max_batch_bytes: _Optional[int] = ..., compression: _Optional[_Union[TopicCompression, str]] = ..., dedup_window_ms: _Optional[int] = ..., retention_time_ms: _Optional[int] = ..., retention_bytes: _Optional[int] = ..., retention_records: _Optional[int] = ..., retention_group: _Optional[str] = ..., retention_group_max_bytes: _Optional[int] = ..., max_record_bytes: _Optional[int] = ..., compaction: _Optional[_Union[Compaction, str]] = ..., compaction_min_age_ms: _Optional[int] = ..., compaction_max_age_ms: _Optional[int] = ..., compaction_deletes_ms: _Optional[int] = ..., tiering: _Optional[_Union[Tiering, str]] = ..., tiering_lag_ms: _Optional[int] = ..., local_retention_time_ms: _Optional[int] = ..., local_retention_bytes: _Optional[int] = ..., restored_from: _Optional[_Union[RestoreSource, _Mapping]] = ...) -> None: ...
 
 class TopicStats(_message.Message):
     __slots__ = ["bytes", "partitions_under_replicated", "partitions_without_leader", "records", "traffic"]
@@ -379,12 +446,14 @@ class UpdateTopicResponse(_message.Message):
     def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., retention_impact: _Optional[_Union[RetentionImpact, _Mapping]] = ...) -> None: ...
 
 class VerifyPartitionRequest(_message.Message):
-    __slots__ = ["partition", "topic"]
+    __slots__ = ["partition", "reads_objects", "topic"]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    READS_OBJECTS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     partition: int
+    reads_objects: bool
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., reads_objects: bool = ...) -> None: ...
 
 class VerifyPartitionResponse(_message.Message):
     __slots__ = ["equal", "first_difference_index", "first_difference_offset", "from_index", "records", "replicas", "segment_records", "segments", "to_index"]
@@ -412,6 +481,9 @@ class TopicCompression(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
 
 class Compaction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+
+class Tiering(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
 
 class ReplicaRole(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):

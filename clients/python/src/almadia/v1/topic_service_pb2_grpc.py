@@ -20,6 +20,11 @@ class TopicServiceStub(object):
                 request_serializer=almadia_dot_v1_dot_topic__service__pb2.CreateTopicRequest.SerializeToString,
                 response_deserializer=almadia_dot_v1_dot_topic__service__pb2.CreateTopicResponse.FromString,
                 )
+        self.RestoreCluster = channel.unary_unary(
+                '/almadia.v1.TopicService/RestoreCluster',
+                request_serializer=almadia_dot_v1_dot_topic__service__pb2.RestoreClusterRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_topic__service__pb2.RestoreClusterResponse.FromString,
+                )
         self.GetTopic = channel.unary_unary(
                 '/almadia.v1.TopicService/GetTopic',
                 request_serializer=almadia_dot_v1_dot_topic__service__pb2.GetTopicRequest.SerializeToString,
@@ -76,6 +81,17 @@ class TopicServiceServicer(object):
 
         Access: TOPIC_MANAGE on topic.topic
         Access: GROUP_DESCRIBE on topic.config.retention_group if set
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def RestoreCluster(self, request, context):
+        """Creates the topics, access rules and consumer offsets of another cluster from the object store,
+        with all uploaded records. It can be repeated, and then adds what is missing. Needs the feature
+        "object-store".
+
+        Access: CLUSTER_ADMINISTER
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -173,6 +189,11 @@ def add_TopicServiceServicer_to_server(servicer, server):
                     request_deserializer=almadia_dot_v1_dot_topic__service__pb2.CreateTopicRequest.FromString,
                     response_serializer=almadia_dot_v1_dot_topic__service__pb2.CreateTopicResponse.SerializeToString,
             ),
+            'RestoreCluster': grpc.unary_unary_rpc_method_handler(
+                    servicer.RestoreCluster,
+                    request_deserializer=almadia_dot_v1_dot_topic__service__pb2.RestoreClusterRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_topic__service__pb2.RestoreClusterResponse.SerializeToString,
+            ),
             'GetTopic': grpc.unary_unary_rpc_method_handler(
                     servicer.GetTopic,
                     request_deserializer=almadia_dot_v1_dot_topic__service__pb2.GetTopicRequest.FromString,
@@ -243,6 +264,23 @@ class TopicService(object):
         return grpc.experimental.unary_unary(request, target, '/almadia.v1.TopicService/CreateTopic',
             almadia_dot_v1_dot_topic__service__pb2.CreateTopicRequest.SerializeToString,
             almadia_dot_v1_dot_topic__service__pb2.CreateTopicResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def RestoreCluster(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.TopicService/RestoreCluster',
+            almadia_dot_v1_dot_topic__service__pb2.RestoreClusterRequest.SerializeToString,
+            almadia_dot_v1_dot_topic__service__pb2.RestoreClusterResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -102,11 +102,17 @@ export function PartitionsTab({ topic: { topic, config } }) {
             'number',
             'records',
           ],
-          ['Size', (row) => (row.leaderBrokerId ? formatBytes(row.logBytes) : '–'), 'number', 'bytes'],
+          ['Size', (row) => (row.leaderBrokerId ? sizeOf(row) : '–'), 'number', 'bytes'],
           ['Actions', (row) => partitionActions(row, config), 'actions'],
         ]),
       ),
       pager(query.data?.nextPageToken),
     ),
   ];
+}
+
+/** @param {Api.Partition} partition */
+function sizeOf({ logBytes, uploadedBytes, uploadedLocalBytes }) {
+  const local = Math.max(0, num(logBytes) - num(uploadedBytes)) + num(uploadedLocalBytes);
+  return formatBytes(logBytes) + (num(uploadedBytes) ? ` (${formatBytes(uploadedBytes)} uploaded, ${formatBytes(local)} on disk)` : '');
 }

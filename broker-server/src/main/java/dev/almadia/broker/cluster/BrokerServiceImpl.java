@@ -19,6 +19,8 @@ import dev.almadia.internal.v1.AskClusterRequest;
 import dev.almadia.internal.v1.AskClusterResponse;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.internal.v1.CheckObjectStoreRequest;
+import dev.almadia.internal.v1.CheckObjectStoreResponse;
 import dev.almadia.internal.v1.CheckSegmentsRequest;
 import dev.almadia.internal.v1.CheckSegmentsResponse;
 import dev.almadia.internal.v1.CreateCoordinatorsRequest;
@@ -73,9 +75,11 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final RetentionImpacts impacts;
   private final DiskRedundancyCheck redundancy;
   private final SegmentCopies segments;
+  private final TopicRestores restores;
 
   BrokerServiceImpl(ControlParts parts, SegmentCopies segments) {
     this.segments = segments;
+    this.restores = new TopicRestores(parts);
     this.context = parts.context();
     this.router = parts.router();
     this.disk = parts.disk();
@@ -333,6 +337,12 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   public void checkSegments(
       CheckSegmentsRequest request, StreamObserver<CheckSegmentsResponse> out) {
     Answers.sendWhenDone(out, segments.check(request));
+  }
+
+  @Override
+  public void checkObjectStore(
+      CheckObjectStoreRequest request, StreamObserver<CheckObjectStoreResponse> out) {
+    Answers.sendWhenDone(out, restores.readProbe(request));
   }
 
   @Override

@@ -19,9 +19,11 @@ import dev.almadia.v1.Severity;
 import dev.almadia.v1.Upgrade;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -33,6 +35,7 @@ final class HealthCheck {
   private static final int NAMED_MAX = 20;
 
   private static final long LATE_MS_MAX = TimeUnit.HOURS.toMillis(1);
+  private static final long UPLOAD_LATE_MS_MAX = TimeUnit.MINUTES.toMillis(10);
 
   private static final String UNDER_REPLICATED_HINT =
       "start the brokers of its replicas; if all are running, let them catch up"
@@ -46,6 +49,7 @@ final class HealthCheck {
   private final List<Finding> findings = new ArrayList<>();
   private int lostCount;
   private int failingCount;
+  private final Set<Integer> withoutStore = new HashSet<>();
 
   HealthCheck(
       ControlContext context, Router router, DiskGuard disk, MetadataImage image, Reports reports) {
@@ -179,6 +183,7 @@ final class HealthCheck {
     List<PartitionOfTopic> underReplicated = new ArrayList<>();
     List<PartitionOfTopic> waiting = new ArrayList<>();
     List<PartitionOfTopic> late = new ArrayList<>();
+    List<PartitionOfTopic> unsaved = new ArrayList<>();
     for (PartitionOfTopic partition : image.partitionsByRaftGroup().values()) {
       ReplicaReport leader = Partitions.leaderOf(partition, reports);
       if (leader == null) {
@@ -189,12 +194,18 @@ final class HealthCheck {
 
       if (leader != null) {
         checkSegments(partition, leader.getSegments(), late);
+        if (leader.getSegments().getUploadLateMs() > UPLOAD_LATE_MS_MAX) {
+          unsaved.add(partition);
+        }
       }
       for (int broker : partition.partition().replicas()) {
         ReplicaReport report = reports.of(broker, partition.partition().raftGroupId());
 
         if (report != null && !report.getProblem().isEmpty()) {
           addProblem(partition, broker, report);
+        }
+        if (report != null) {
+          checkObjects(partition, broker, report.getSegments());
         }
       }
       if (Partitions.isUnderReplicated(partition, leader, reports)) {
@@ -220,6 +231,12 @@ final class HealthCheck {
         Severity.SEVERITY_WARNING,
         "has waited for compaction for over an hour",
         "raise segment-rate, or compact less often");
+    addAll(
+        unsaved,
+        "UPLOADS_LATE",
+        Severity.SEVERITY_WARNING,
+        "is over ten minutes behind with its uploads",
+        "check the object store, and the network to it; the records stay on the disks meanwhile");
     addAll(
         underReplicated,
         "UNDER_REPLICATED",
@@ -257,6 +274,35 @@ final class HealthCheck {
           "check the disks of its replicas; it is tried again every few seconds");
     } else if (report.getLateMs() > LATE_MS_MAX) {
       late.add(partition);
+    }
+  }
+
+  private void checkObjects(PartitionOfTopic partition, int broker, SegmentReport report) {
+    if (!report.getStoreProblem().isEmpty() && withoutStore.add(broker)) {
+      add(
+          "OBJECT_STORE_FAILING",
+          Severity.SEVERITY_WARNING,
+          "brokers/" + broker,
+          "topic '"
+              + partition.topic().name()
+              + "' on broker "
+              + broker
+              + ": "
+              + report.getStoreProblem(),
+          "mend the cause; the broker tries again every few seconds, and keeps the records on its disk");
+    }
+    if (!report.getObjectProblem().isEmpty() && lostCount++ < NAMED_MAX) {
+      add(
+          "OBJECT_LOST",
+          Severity.SEVERITY_CRITICAL,
+          nameOf(partition),
+          "partition "
+              + partition.partition().partition()
+              + " of topic '"
+              + partition.topic().name()
+              + "' cannot read "
+              + report.getObjectProblem(),
+          "put the object back, or give those records up: almadia explain OBJECT_LOST");
     }
   }
 

@@ -57,7 +57,8 @@ final class PartitionVerifier {
   /** Hash of a range on one replica, or why there is none. */
   private record Digest(@Nullable DigestReplicaResponse hash, @Nullable Failure failure) {}
 
-  CompletableFuture<VerifyPartitionResponse> verify(PartitionOfTopic partition) {
+  CompletableFuture<VerifyPartitionResponse> verify(
+      PartitionOfTopic partition, boolean readsObjects) {
     Deadline own = context.deadlineAfter(TimeUnit.MINUTES.toMillis(DEADLINE_MINUTES));
     Deadline asked = Context.current().getDeadline();
     Run run = new Run(partition, asked == null ? own : asked);
@@ -66,7 +67,9 @@ final class PartitionVerifier {
         .thenCompose(
             found ->
                 run.compare(found)
-                    .thenCompose(logs -> segments.verify(partition, found, logs, run.deadline)));
+                    .thenCompose(
+                        logs ->
+                            segments.verify(partition, found, logs, readsObjects, run.deadline)));
   }
 
   private final class Run {

@@ -104,6 +104,9 @@ final class Partitions {
           .setSegmentBytes(leader.getSegments().getBytes())
           .setCompactedBefore(leader.getSegments().getCompactedBefore())
           .setCompactionLateMs(leader.getSegments().getLateMs())
+          .setUploadedBytes(leader.getSegments().getUploadedBytes())
+          .setUploadedLocalBytes(leader.getSegments().getUploadedLocalBytes())
+          .setUploadLateMs(leader.getSegments().getUploadLateMs())
           .setHighWatermark(leader.getHighWatermark() - leader.getUnstableOffsets())
           .setLogEndOffset(leader.getHighWatermark())
           .setCommitIndex(leader.getCommitIndex());

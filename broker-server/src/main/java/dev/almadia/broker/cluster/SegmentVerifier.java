@@ -40,6 +40,7 @@ final class SegmentVerifier {
       PartitionOfTopic partition,
       Reports reports,
       VerifyPartitionResponse logs,
+      boolean readsObjects,
       Deadline deadline) {
     long raftGroupId = partition.partition().raftGroupId();
     boolean hasSegments =
@@ -50,12 +51,23 @@ final class SegmentVerifier {
       return CompletableFuture.completedFuture(logs);
     }
     VerifyPartitionResponse.Builder answer = logs.toBuilder();
-    var request = CheckSegmentsRequest.newBuilder().setGroupId(raftGroupId).build();
+    var request =
+        CheckSegmentsRequest.newBuilder().setGroupId(raftGroupId).setReadsObjects(readsObjects);
     List<ReplicaDigest.Builder> replicas =
         answer.getReplicasBuilderList().stream().filter(replica -> !replica.hasFailure()).toList();
     return Async.all(
             replicas.stream()
-                .map(replica -> Async.decided(check(replica.getBrokerId(), request, deadline)))
+                // The objects are the same for all, so the first replica checks them.
+                .map(
+                    replica ->
+                        Async.decided(
+                            check(
+                                replica.getBrokerId(),
+                                request
+                                    .setListsObjects(
+                                        replica.getBrokerId() == replicas.get(0).getBrokerId())
+                                    .build(),
+                                deadline)))
                 .toList())
         .thenApply(
             checks -> {

@@ -15,6 +15,7 @@ import dev.almadia.broker.metadata.core.topics.Page;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.partition.retention.PartitionTrims;
 import dev.almadia.broker.partition.retention.RetentionImpacts;
@@ -45,6 +46,8 @@ import dev.almadia.v1.ListPartitionsResponse;
 import dev.almadia.v1.ListTopicsRequest;
 import dev.almadia.v1.ListTopicsResponse;
 import dev.almadia.v1.Partition;
+import dev.almadia.v1.RestoreClusterRequest;
+import dev.almadia.v1.RestoreClusterResponse;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.TopicServiceGrpc;
@@ -54,6 +57,7 @@ import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
 import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
+import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -79,7 +83,16 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   private final TopicLookup topics;
   private final CompactionCalls compaction;
 
-  public TopicServiceImpl(ControlParts parts, CompactionCalls compaction) {
+  private final TopicRestores restores;
+  private final Function<RestoreClusterRequest, CompletableFuture<RestoreClusterResponse>>
+      clusterRestore;
+
+  public TopicServiceImpl(
+      ControlParts parts,
+      CompactionCalls compaction,
+      Function<RestoreClusterRequest, CompletableFuture<RestoreClusterResponse>> clusterRestore) {
+    this.restores = new TopicRestores(parts);
+    this.clusterRestore = clusterRestore;
     this.compaction = compaction;
     this.context = parts.context();
     this.server = parts.facts();
@@ -111,6 +124,12 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     Answers.sendWhenDone(out, startCreation(request));
   }
 
+  @Override
+  public void restoreCluster(
+      RestoreClusterRequest request, StreamObserver<RestoreClusterResponse> out) {
+    Answers.sendWhenDone(out, clusterRestore.apply(request));
+  }
+
   /** Creates a topic with the defaults. */
   public CompletableFuture<?> createAtFirstUse(String name, int partitions) {
     return startCreation(
@@ -128,19 +147,34 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
             });
   }
 
+  /** Runs a step in the context of the present call, after the object store has answered. */
+  private static <T, R> CompletableFuture<R> after(
+      CompletableFuture<T> check, Function<T, CompletableFuture<R>> step) {
+    return check.thenComposeAsync(step, Context.current().fixedContextExecutor(Runnable::run));
+  }
+
   private CompletableFuture<CreateTopicResponse> startCreation(CreateTopicRequest request) {
+    return after(
+        restores.plan(request, CallContext.current()), plan -> startCreation(request, plan));
+  }
+
+  private CompletableFuture<CreateTopicResponse> startCreation(
+      CreateTopicRequest request, TopicRestores.Plan plan) {
     Caller caller = CallContext.current().caller();
     return changes.start(
         new MetadataChange<>(
             TopicServiceGrpc.getCreateTopicMethod(),
             request,
             image ->
-                create(image, request)
+                create(image, plan.request())
+                    .map(plan::finish)
                     .then(command -> TopicCommands.chargeTo(caller, image, command)),
             request.getValidateOnly(),
             false,
             (image, command, index) ->
-                CreateTopicResponse.newBuilder()
+                (plan.source() == null
+                        ? CreateTopicResponse.newBuilder()
+                        : CreateTopicResponse.newBuilder().setRestored(plan.report()))
                     .setTopic(
                         topicOr(
                             image,
@@ -156,6 +190,17 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     if (TopicCommands.changesPartitions(request)) {
       Features.check(Feature.TOPIC_GROWTH, image()).require();
     }
+    boolean needsStore =
+        TopicTiering.isOn(request.getTopic().getConfig())
+            && CallContext.current().hop() != Hop.FORWARDED;
+    Answers.sendWhenDone(
+        out,
+        needsStore
+            ? after(restores.checkStore(), ok -> startUpdate(request))
+            : startUpdate(request));
+  }
+
+  private CompletableFuture<UpdateTopicResponse> startUpdate(UpdateTopicRequest request) {
     CompletableFuture<UpdateTopicResponse> answer =
         changes.start(
             new MetadataChange<>(
@@ -174,11 +219,9 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
                 (image, changed) -> shows(image, changed.getTopic())));
     boolean isAsked = request.getValidateOnly() && TopicCommands.changesRetention(request);
     // Once, by the broker that took the call from the client.
-    Answers.sendWhenDone(
-        out,
-        isAsked && CallContext.current().hop() != Hop.FORWARDED
-            ? answer.thenCompose(this::withImpact)
-            : answer);
+    return isAsked && CallContext.current().hop() != Hop.FORWARDED
+        ? answer.thenCompose(this::withImpact)
+        : answer;
   }
 
   private CompletableFuture<UpdateTopicResponse> withImpact(UpdateTopicResponse planned) {
@@ -321,7 +364,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
       VerifyPartitionRequest request, StreamObserver<VerifyPartitionResponse> out) {
     PartitionOfTopic partition =
         TopicQueries.partition(image(), request.getTopic(), request.getPartition()).value();
-    Answers.sendWhenDone(out, verifier.verify(partition));
+    Answers.sendWhenDone(out, verifier.verify(partition, request.getReadsObjects()));
   }
 
   private <R> CompletableFuture<R> reported(

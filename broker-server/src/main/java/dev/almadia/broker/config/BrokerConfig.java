@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param limits what users may ask for
  * @param security certificates and callers
  * @param settings the text and source of each setting, for display
+ * @param objects the object store
  */
 public record BrokerConfig(
     int brokerId,
@@ -44,12 +45,47 @@ public record BrokerConfig(
     Threads threads,
     Limits limits,
     SecurityConfig security,
-    List<BrokerSetting> settings) {
+    List<BrokerSetting> settings,
+    ObjectStoreConfig objects) {
   /** Copies map and list. */
   public BrokerConfig {
     initialBrokers = Collections.unmodifiableSortedMap(new TreeMap<>(initialBrokers));
     join = List.copyOf(join);
     settings = List.copyOf(settings);
+  }
+
+  /** The constructor of version 0.2.0. */
+  public BrokerConfig(
+      int brokerId,
+      Path data,
+      Network network,
+      KafkaConfig kafka,
+      SortedMap<Integer, Endpoint> initialBrokers,
+      List<Endpoint> join,
+      String zone,
+      LogFormat logFormat,
+      Timing timing,
+      Memory memory,
+      Threads threads,
+      Limits limits,
+      SecurityConfig security,
+      List<BrokerSetting> settings) {
+    this(
+        brokerId,
+        data,
+        network,
+        kafka,
+        initialBrokers,
+        join,
+        zone,
+        logFormat,
+        timing,
+        memory,
+        threads,
+        limits,
+        security,
+        settings,
+        ObjectStoreConfig.in(data));
   }
 
   public enum LogFormat {

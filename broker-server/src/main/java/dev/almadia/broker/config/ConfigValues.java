@@ -5,6 +5,7 @@ import dev.almadia.broker.config.BrokerConfig.LogFormat;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.codec.tls.Pem;
+import dev.almadia.storage.objects.StoreAddress;
 import dev.almadia.v1.BrokerSetting;
 import io.smallrye.config.SmallRyeConfig;
 import java.io.IOException;
@@ -82,7 +83,28 @@ final class ConfigValues {
         threads(),
         limits(),
         security(),
-        Arrays.stream(Setting.values()).map(this::describe).toList());
+        Arrays.stream(Setting.values()).map(this::describe).toList(),
+        objects(data));
+  }
+
+  private ObjectStoreConfig objects(Path data) throws ConfigException {
+    String location = text(Setting.OBJECT_STORE);
+    StoreAddress address;
+    try {
+      address =
+          new StoreAddress(
+              location.isEmpty() ? ObjectStoreConfig.in(data).address().location() : location,
+              text(Setting.OBJECT_ENDPOINT),
+              text(Setting.OBJECT_REGION),
+              text(Setting.OBJECT_CREDENTIALS));
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(String.valueOf(e.getMessage()));
+    }
+    return new ObjectStoreConfig(
+        address,
+        bytes(Setting.OBJECT_CACHE_BYTES, 32 * MIB, 64 * GIB),
+        number(Setting.OBJECT_KEEP_MS, 1_000, TopicConfigs.RETENTION_TIME_MS_MAX),
+        number(Setting.OBJECT_KEEP_DELETED_MS, 1_000, TopicConfigs.RETENTION_TIME_MS_MAX));
   }
 
   private BrokerSetting describe(Setting setting) {

@@ -152,6 +152,26 @@ public enum Setting {
       "segment-rate",
       "100MiB",
       "bytes per second that the broker spends on compaction and on making segments; 0: no limit"),
+  OBJECT_STORE(
+      "object-store",
+      "",
+      "where topics with tiering upload: s3://BUCKET/PREFIX or file:DIRECTORY; by default objects/ in the data directory"),
+  OBJECT_ENDPOINT(
+      "object-endpoint", "", "URL of a store other than Amazon's, such as https://s3.example.org"),
+  OBJECT_REGION("object-region", "", "region of the bucket; us-east-1 if only an endpoint is set"),
+  OBJECT_CREDENTIALS(
+      "object-credentials",
+      "",
+      "the only source of the bucket's key: file:PATH, env, web-identity or instance"),
+  OBJECT_CACHE_BYTES("object-cache-bytes", "64MiB", "memory for reads from the object store"),
+  OBJECT_KEEP_MS(
+      "object-keep-ms",
+      "3600000",
+      "how long trimmed and replaced segments stay in the object store"),
+  OBJECT_KEEP_DELETED_MS(
+      "object-keep-deleted-ms",
+      "86400000",
+      "how long a deleted topic can be restored from the object store"),
   DISK_RESERVE_BYTES(
       "disk-reserve-bytes",
       "auto",
@@ -208,6 +228,8 @@ public enum Setting {
           AUTO_CREATE_PARTITIONS,
           SEGMENT_RATE ->
           true;
+      case OBJECT_STORE, OBJECT_ENDPOINT, OBJECT_REGION, OBJECT_CREDENTIALS -> true;
+      case OBJECT_CACHE_BYTES, OBJECT_KEEP_MS, OBJECT_KEEP_DELETED_MS -> true;
       default -> false;
     };
   }

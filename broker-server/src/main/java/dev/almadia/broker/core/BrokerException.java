@@ -2,7 +2,7 @@
 package dev.almadia.broker.core;
 
 /** Carries a {@link BrokerError} through futures; becomes a gRPC status at the edge. */
-public final class BrokerException extends RuntimeException {
+public class BrokerException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final transient BrokerError error;
@@ -13,7 +13,7 @@ public final class BrokerException extends RuntimeException {
     this.error = error;
   }
 
-  public BrokerError error() {
+  public final BrokerError error() {
     return error;
   }
 }

@@ -40,4 +40,18 @@ public final class TopicErrors {
         "limit",
         limit);
   }
+
+  public static BrokerError restoring(String topic, int partition) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_SEGMENT_PENDING,
+        "Partition "
+            + partition
+            + " of topic '"
+            + topic
+            + "' is still being restored from the object store",
+        "topic",
+        topic,
+        "partition",
+        partition);
+  }
 }

@@ -528,7 +528,34 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.compaction.late.seconds",
       "seconds",
-      "Longest time for which compaction has been due in a partition led here");
+      "Longest time for which compaction has been due in a partition led here"),
+  UPLOAD_LATE_TIME(
+      Kind.GAUGE,
+      "almadia.upload.late.seconds",
+      "seconds",
+      "Longest time by which the uploads of a partition led here exceed tiering.lag"),
+  OBJECT_REQUESTS(
+      Kind.COUNTER,
+      "almadia.object.requests",
+      "",
+      "Calls of the object store: put, get, copy, list or delete",
+      "call"),
+  OBJECT_BYTES(
+      Kind.COUNTER,
+      "almadia.object.bytes",
+      "bytes",
+      "Bytes sent to the object store, or received: put or get",
+      "call"),
+  OBJECT_FAILURES(
+      Kind.COUNTER,
+      "almadia.object.failures",
+      "",
+      "Calls of the object store that got no answer, or were refused"),
+  OBJECTS_LOST(
+      Kind.COUNTER,
+      "almadia.objects.lost",
+      "",
+      "Listed objects that a read found missing or damaged");
 
   public enum Kind {
     /** Only rises; begins at 0 with the process. */

@@ -4,6 +4,7 @@ package dev.almadia.broker.routing;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.grpc.Statuses;
 import java.util.List;
@@ -112,5 +113,18 @@ public final class Async {
     } catch (RuntimeException e) {
       LOG.error("a step of a call failed", e);
     }
+  }
+
+  /**
+   * Runs a step for each item, one after the other, on the timer's thread. It ends at the first
+   * failure.
+   */
+  public static <T> CompletableFuture<Ok> inTurn(
+      BrokerContext broker, List<T> items, Function<T, CompletableFuture<?>> step) {
+    CompletableFuture<?> last = CompletableFuture.completedFuture(Ok.OK);
+    for (T item : items) {
+      last = last.thenCompose(done -> pause(broker, 0)).thenCompose(paused -> step.apply(item));
+    }
+    return last.thenApply(done -> Ok.OK);
   }
 }

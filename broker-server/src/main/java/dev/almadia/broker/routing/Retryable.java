@@ -31,6 +31,11 @@ public final class Retryable {
     return isAtOther(error) || error.reason() == ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
   }
 
+  /** Whether the object store has failed. That may last long, so a reader is told at once. */
+  public static boolean isOfObjectStore(BrokerError error) {
+    return error.reason() == ErrorReason.ERROR_REASON_OBJECT_STORE_UNAVAILABLE;
+  }
+
   /** Whether a queue was full. Passing this error on slows the caller down. */
   public static boolean isOverload(BrokerError error) {
     return error.reason() == ErrorReason.ERROR_REASON_THROTTLED;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import dev.almadia.broker.backup.Catalogs;
+import dev.almadia.broker.backup.ClusterRestore;
 import dev.almadia.broker.cluster.CatchUpCheck;
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.ControlServices;
@@ -86,7 +88,12 @@ public final class BrokerServices implements AutoCloseable {
     new RetentionLoop(running, running.partitions(), holds).start();
     CompactionCalls compaction = startSegments(config, running, leaders, holds);
     List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming, compaction));
-    TopicServiceImpl topics = new TopicServiceImpl(parts, compaction);
+    TopicServiceImpl topics =
+        new TopicServiceImpl(
+            parts,
+            compaction,
+            new ClusterRestore(parts, groups.calls(), data.offsetLookup())::start);
+    new Catalogs(running, running.partitions().segments().bucket(), groups.calls()).start();
     for (BindableService service :
         ControlServices.forClients(parts, transactions.lister(), topics)) {
       open.add(service.bindService());

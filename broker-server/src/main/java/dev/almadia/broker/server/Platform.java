@@ -4,6 +4,7 @@ package dev.almadia.broker.server;
 import dev.almadia.broker.cluster.StateTransfers;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
+import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
@@ -44,6 +45,9 @@ public interface Platform extends AutoCloseable {
 
   /** A single thread that makes and deletes segments. Its tasks may block. */
   ScheduledExecutorService segmentThread();
+
+  /** The way to the object store. */
+  ObjectRequests objects();
 
   /** The sizes and times of segments; the simulator makes them small. */
   default SegmentLimits segmentLimits() {

@@ -121,7 +121,7 @@ final class Pools implements AutoCloseable {
     return timer;
   }
 
-  private static ThreadFactory named(String prefix) {
+  static ThreadFactory named(String prefix) {
     AtomicInteger number = new AtomicInteger();
     return task -> {
       Thread thread = new Thread(task, prefix + number.incrementAndGet());

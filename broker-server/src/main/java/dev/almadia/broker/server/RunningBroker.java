@@ -24,6 +24,7 @@ import dev.almadia.broker.metrics.Measurements;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LocalSegments;
+import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.routing.LeaderCache;
@@ -142,7 +143,7 @@ public final class RunningBroker implements ControlContext {
     peers = new PeerConnections(config, base, metadata::image, clocks);
     node = new RaftNode(platform.limits(NodeSettings.of(config)), nodeServices(onFatal));
     peers.deliverTo(node);
-    router = new Router(config.brokerId(), metadata::image, leaders, node::view);
+    router = new Router(config.brokerId(), metadata::image, leaders, node::view, this::isRestoring);
     disk = new DiskGuard(config.brokerId(), store, config.limits().diskReserveBytes());
     metadataCommands =
         new ReplicatedCommands<>(
@@ -159,7 +160,11 @@ public final class RunningBroker implements ControlContext {
             this,
             new LocalPartitions.Parts(
                 store,
-                new LocalSegments(base.segments(), platform.segmentLimits(), meters),
+                new LocalSegments(
+                    this,
+                    base.segments(),
+                    platform.segmentLimits(),
+                    new Bucket(this, platform.objects(), config.objects())),
                 router,
                 disk::checkWrite,
                 this::onView,
@@ -236,6 +241,10 @@ public final class RunningBroker implements ControlContext {
   /** All broker ids; empty until the metadata is replayed. */
   private Set<Integer> knownBrokers() {
     return manager.isCaughtUp() ? image().brokers().keySet() : Set.of();
+  }
+
+  private boolean isRestoring(long raftGroupId) {
+    return partitions.get(raftGroupId).restoring() != null;
   }
 
   private boolean mayCorrectLogTime() {

@@ -3,6 +3,7 @@ package dev.almadia.broker.server;
 
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.GrpcSecurity;
 import dev.almadia.broker.transport.grpc.PeerChannels;
@@ -33,6 +34,7 @@ public final class SystemPlatform implements Platform {
   private final GrpcSecurity security;
   private final PeerLoops loops;
   private final Pools pools;
+  private final ObjectPools objects;
   private final AgentThreads threads;
 
   /**
@@ -52,6 +54,7 @@ public final class SystemPlatform implements Platform {
     this.security = security;
     this.loops = loops;
     pools = new Pools(prefix, config.threads(), meters, onFailure);
+    objects = new ObjectPools(prefix, config.objects().address());
     threads = new AgentThreads(prefix, loops.onlyLoop(), onFailure);
   }
 
@@ -93,6 +96,11 @@ public final class SystemPlatform implements Platform {
   }
 
   @Override
+  public ObjectRequests objects() {
+    return objects;
+  }
+
+  @Override
   public Waker waker(String agent) {
     return threads.waker(agent);
   }
@@ -121,6 +129,7 @@ public final class SystemPlatform implements Platform {
   public void close() {
     threads.stop();
     pools.close();
+    objects.close();
   }
 
   /** The system's clocks and random numbers. */

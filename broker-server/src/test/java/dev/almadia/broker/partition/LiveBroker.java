@@ -3,6 +3,7 @@ package dev.almadia.broker.partition;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.config.ObjectStoreConfig;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.core.Decision;
@@ -17,6 +18,7 @@ import dev.almadia.broker.partition.retention.GroupHolds;
 import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.broker.partition.segment.SegmentWork;
+import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.ReadPool;
@@ -144,7 +146,11 @@ final class LiveBroker implements BrokerContext {
             this,
             new LocalPartitions.Parts(
                 store,
-                new LocalSegments(new NoSegments(), SegmentLimits.DEFAULT, meters),
+                new LocalSegments(
+                    this,
+                    new NoSegments(),
+                    SegmentLimits.DEFAULT,
+                    new Bucket(this, null, ObjectStoreConfig.in(Path.of("unused")))),
                 router,
                 Decision::ok,
                 this::publish,

@@ -45,6 +45,7 @@ class ImportRulesTest {
           "partition",
           "cluster",
           "coordinator",
+          "backup",
           "server");
 
   private static final JavaClasses MAIN =

@@ -10,6 +10,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_MANAGE;
 
 import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.ObjectStoreConfig;
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
@@ -77,7 +78,9 @@ public final class AdminApis {
             () ->
                 Math.min(
                     settings.limits().maxBatchBytes(), TopicConfigs.batchBytesMax(cluster.image())),
-            () -> Features.isUsed(Feature.SEGMENTS, cluster.image()));
+            () -> Features.isUsed(Feature.SEGMENTS, cluster.image()),
+            () -> Features.isUsed(Feature.OBJECT_STORE, cluster.image()),
+            !settings.objects().address().equals(ObjectStoreConfig.in(settings.data()).address()));
     var topics = new TopicHandlers(cluster, settings, gate, configs);
     var metadata = new MetadataHandler(cluster, topics);
     var brokers = new ClusterHandlers(cluster, settings, gate);

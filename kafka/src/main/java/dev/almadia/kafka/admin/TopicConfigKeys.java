@@ -35,6 +35,9 @@ final class TopicConfigKeys {
   static final String MAX_MESSAGE_BYTES = "max.message.bytes";
   static final String RETENTION_BYTES = "retention.bytes";
   static final String RETENTION_MS = "retention.ms";
+  static final String REMOTE_STORAGE = "remote.storage.enable";
+  static final String LOCAL_BYTES = "local.retention.bytes";
+  static final String LOCAL_MS = "local.retention.ms";
 
   private static final String NO_EFFECT = "Stored and shown, without effect.";
   private static final ConfigDef KEYS = new ConfigDef();
@@ -75,6 +78,14 @@ final class TopicConfigKeys {
         atLeast(-1),
         "Sets retention.time, to at least 1 s. It counts from the append.");
     define(
+        REMOTE_STORAGE,
+        BOOLEAN,
+        false,
+        null,
+        "Sets tiering, if the brokers have the setting object-store.");
+    define(LOCAL_BYTES, LONG, -2, atLeast(-2), "With tiering, it sets local.retention.bytes.");
+    define(LOCAL_MS, LONG, -2, atLeast(-2), "With tiering, it sets local.retention.time.");
+    define(
         "message.timestamp.type",
         STRING,
         "CreateTime",
@@ -110,8 +121,7 @@ final class TopicConfigKeys {
     stored("follower.replication.throttled.replicas", LIST, "", null);
     stored("index.interval.bytes", INT, 4096, atLeast(0));
     stored("leader.replication.throttled.replicas", LIST, "", null);
-    stored("local.retention.bytes", LONG, -2, atLeast(-2));
-    stored("local.retention.ms", LONG, -2, atLeast(-2));
+
     stored("max.decompressed.message.bytes", INT, Integer.MAX_VALUE - 8, atLeast(1));
     stored("min.cleanable.dirty.ratio", DOUBLE, 0.5, between(0, 1));
     stored("min.insync.replicas", INT, 1, atLeast(1));
@@ -120,7 +130,7 @@ final class TopicConfigKeys {
     stored("remote.copy.lag.ms", LONG, 0, atLeast(-1));
     stored("remote.log.copy.disable", BOOLEAN, false, null);
     stored("remote.log.delete.on.disable", BOOLEAN, false, null);
-    stored("remote.storage.enable", BOOLEAN, false, null);
+
     stored("segment.bytes", INT, 1 << 30, atLeast(14));
     stored("segment.index.bytes", INT, 10 << 20, atLeast(4));
     stored("segment.jitter.ms", LONG, 0, atLeast(0));

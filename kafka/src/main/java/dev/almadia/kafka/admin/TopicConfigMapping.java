@@ -5,10 +5,13 @@ import com.google.protobuf.FieldMask;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicLabels;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.v1.Compaction;
+import dev.almadia.v1.Tiering;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.TopicConfigOrBuilder;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,7 +21,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
@@ -55,8 +57,26 @@ final class TopicConfigMapping {
               TopicConfig::getCompactionDeletesMs,
               TopicConfig.Builder::setCompactionDeletesMs));
 
+  private static final List<Mapped> OF_TIERING =
+      List.of(
+          new Mapped(
+              TopicConfigKeys.LOCAL_MS,
+              overrides ->
+                  local(overrides, TopicConfigKeys.LOCAL_MS, TopicConfigs.RETENTION_TIME_MS_MAX),
+              TopicConfig::getLocalRetentionTimeMs,
+              TopicConfig.Builder::setLocalRetentionTimeMs),
+          new Mapped(
+              TopicConfigKeys.LOCAL_BYTES,
+              overrides -> local(overrides, TopicConfigKeys.LOCAL_BYTES, Long.MAX_VALUE),
+              TopicConfig::getLocalRetentionBytes,
+              TopicConfig.Builder::setLocalRetentionBytes));
+
   private final List<Mapped> mapped;
   private final BooleanSupplier canCompact;
+  private final BooleanSupplier canTier;
+
+  /** Without an object store, remote.storage.enable is only stored, as in version 0.2.0. */
+  private final boolean hasStore;
 
   /** A config that has a setting. */
   private record Mapped(
@@ -65,8 +85,14 @@ final class TopicConfigMapping {
       ToLongFunction<TopicConfig> read,
       ObjLongConsumer<TopicConfig.Builder> write) {}
 
-  TopicConfigMapping(LongSupplier batchBytesMax, BooleanSupplier canCompact) {
+  TopicConfigMapping(
+      LongSupplier batchBytesMax,
+      BooleanSupplier canCompact,
+      BooleanSupplier canTier,
+      boolean hasStore) {
     this.canCompact = canCompact;
+    this.canTier = canTier;
+    this.hasStore = hasStore;
     mapped =
         List.of(
             new Mapped(
@@ -97,12 +123,26 @@ final class TopicConfigMapping {
   }
 
   /**
-   * The configs that have a setting in a topic. Those of compaction have one only while it is on.
+   * The configs that have a setting in a topic. Those of compaction and of tiering have one only
+   * while it is on.
    */
   private List<Mapped> mappedIn(TopicConfigOrBuilder settings) {
-    return settings.getCompaction() == Compaction.COMPACTION_ON
-        ? Stream.concat(mapped.stream(), OF_COMPACTION.stream()).toList()
-        : mapped;
+    List<Mapped> all = new ArrayList<>(mapped);
+    all.addAll(settings.getCompaction() == Compaction.COMPACTION_ON ? OF_COMPACTION : List.of());
+    all.addAll(TopicTiering.isOn(settings) ? OF_TIERING : List.of());
+    return all;
+  }
+
+  private void setTiering(TopicConfig.Builder settings, Map<String, String> overrides) {
+    boolean isWanted =
+        Boolean.parseBoolean(TopicConfigKeys.valueOf(overrides, TopicConfigKeys.REMOTE_STORAGE));
+    if (TopicTiering.isOn(settings) && !isWanted) {
+      settings.setTiering(Tiering.TIERING_OFF);
+    } else if (!TopicTiering.isOn(settings) && isWanted && hasStore && canTier.getAsBoolean()) {
+      settings.setTiering(Tiering.TIERING_ON);
+      OF_TIERING.forEach(
+          config -> config.write.accept(settings, config.settingFor.applyAsLong(overrides)));
+    }
   }
 
   /** The fields of a topic that its configs may change. */
@@ -115,6 +155,7 @@ final class TopicConfigMapping {
                     "config.retention_bytes",
                     "config.max_batch_bytes",
                     "labels"));
+    mask.addAllPaths(canTier.getAsBoolean() ? TopicTiering.PATHS : List.of());
     return mask.addAllPaths(canCompact.getAsBoolean() ? TopicCompaction.PATHS : List.of()).build();
   }
 
@@ -148,6 +189,12 @@ final class TopicConfigMapping {
     return !deletes || limit < 0 || limit > max ? TopicConfigs.UNLIMITED : Math.max(min, limit);
   }
 
+  /** Kafka's -2 keeps on the disks all that retention keeps. */
+  private static long local(Map<String, String> overrides, String name, long max) {
+    long limit = Long.parseLong(TopicConfigKeys.valueOf(overrides, name));
+    return limit < 0 || limit > max ? TopicConfigs.UNLIMITED : Math.max(1, limit);
+  }
+
   private static long batchBytes(Map<String, String> overrides, long max) {
     long bytes =
         Long.parseLong(TopicConfigKeys.valueOf(overrides, TopicConfigKeys.MAX_MESSAGE_BYTES));
@@ -165,6 +212,11 @@ final class TopicConfigMapping {
       overrides.put(
           TopicConfigKeys.CLEANUP_POLICY,
           TopicCompaction.cleanupPolicy(settings, topic.getLabelsMap()));
+    }
+    if (TopicTiering.isOn(settings)) {
+      overrides.put(TopicConfigKeys.REMOTE_STORAGE, "true");
+    } else if (settings.getTiering() == Tiering.TIERING_OFF) {
+      overrides.replace(TopicConfigKeys.REMOTE_STORAGE, "false");
     }
     for (Mapped config : mappedIn(settings)) {
       long actual = config.read.applyAsLong(settings);
@@ -218,6 +270,7 @@ final class TopicConfigMapping {
       settings.setRetentionTimeMs(
           TopicConfigs.withDefaults(topic.getConfig()).getRetentionTimeMs());
     }
+    setTiering(settings, after);
     for (Mapped config : mappedIn(settings)) {
       long setting = config.settingFor.applyAsLong(after);
       if (setting != config.settingFor.applyAsLong(before)

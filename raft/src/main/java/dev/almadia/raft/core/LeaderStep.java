@@ -399,7 +399,8 @@ final class LeaderStep {
       Invariant.check(draft.kind() != EntryKind.LOG_START, "a log start as plain proposal");
       // Readers skip it: an offset in it would be one that nobody ever gets.
       Invariant.check(
-          draft.kind() != EntryKind.CONTROL || draft.nextOffset() == offset,
+          // One that needs room stands for records elsewhere, as in a restore.
+          draft.kind() != EntryKind.CONTROL || draft.needsRoom() || draft.nextOffset() == offset,
           "a control entry takes the offsets from {} to {}",
           offset,
           draft.nextOffset());

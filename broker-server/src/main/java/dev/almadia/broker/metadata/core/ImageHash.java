@@ -122,7 +122,7 @@ public final class ImageHash {
     if (topic.config().getMaxRecordBytes() > 0) {
       add(topic.config().getMaxRecordBytes());
     }
-    addCompaction(topic.config());
+    addNewerSettings(topic.config());
     add(topic.config().getRetentionGroup()).add(topic.config().getRetentionGroupMaxBytes());
     add(topic.revision()).add(topic.changeRevision()).add(topic.createTimeMs());
     add(topic.labels().size());
@@ -138,18 +138,23 @@ public final class ImageHash {
   }
 
   /** Adds nothing for a topic without these settings. */
-  private void addCompaction(TopicConfig config) {
+  private void addNewerSettings(TopicConfig config) {
     for (long setting :
         new long[] {
           config.getCompactionValue(),
           config.getCompactionMinAgeMs(),
           config.getCompactionMaxAgeMs(),
-          config.getCompactionDeletesMs()
+          config.getCompactionDeletesMs(),
+          config.getTieringValue(),
+          config.getTieringLagMs(),
+          config.getLocalRetentionTimeMs(),
+          config.getLocalRetentionBytes()
         }) {
       if (setting != 0) {
         add(setting);
       }
     }
+    config.getRestoredFrom().getGroupIdsList().forEach(this::add);
   }
 
   private void addMetadataGroup(MetadataGroupImage raftGroup) {

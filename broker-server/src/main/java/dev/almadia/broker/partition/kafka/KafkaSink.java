@@ -71,7 +71,11 @@ final class KafkaSink implements Scan.Sink {
         conversions.toKafka(stored, scan.nextOffset(), scan.bytesLeft(), topicId);
     if (scan.fits(piece.bytes().length())) {
       note(stored, scan.isAborted());
-      remember(stored, piece, scan);
+      if (stored.firstOffset() < scan.list().state().getRestore().getEndOffset()) {
+        resetEpochs(piece, stored);
+      } else {
+        remember(stored, piece, scan);
+      }
     }
     scan.addIfItFits(stored, ByteSlices.share(piece.bytes()), piece.nextOffset());
   }
@@ -92,6 +96,20 @@ final class KafkaSink implements Scan.Sink {
           stored.recordsBefore(piece.nextOffset()) - stored.recordsBefore(scan.nextOffset()),
           place);
     }
+  }
+
+  /**
+   * A consumer that had seen the higher epoch of a restored batch would ignore this partition's
+   * leaders. The scan owns a segment's bytes.
+   */
+  private void resetEpochs(KafkaBatches.Piece piece, StoredBatches.Stored stored) {
+    KafkaBatches.split(piece.bytes())
+        .forEach(
+            batch ->
+                batch.place(
+                    batch.baseOffset(),
+                    KafkaBatches.leaderEpoch(topicId, 1),
+                    stored.appendTimeMs()));
   }
 
   private void note(StoredBatches.Stored stored, boolean isAborted) {

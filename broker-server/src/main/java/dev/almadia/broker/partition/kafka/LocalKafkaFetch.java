@@ -13,6 +13,7 @@ import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.partition.read.LeaderEndOffsets;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.Positions;
+import dev.almadia.broker.partition.tier.NotLoaded;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
@@ -81,6 +82,7 @@ final class LocalKafkaFetch {
   private final Map<Long, Predicate<GroupView>> wakers = new LinkedHashMap<>();
   private final List<Runnable> traffic = new ArrayList<>();
   private final List<Lease> leases = new ArrayList<>();
+  private final List<CompletableFuture<?>> loads = new ArrayList<>();
   private long bytes;
   private int reservedBytes;
   private boolean isFull;
@@ -134,12 +136,16 @@ final class LocalKafkaFetch {
     leases.clear();
     bytes = 0;
     reservedBytes = memory.reserve(0);
+    CompletableFuture<Object> woken = new CompletableFuture<>();
+    loads.forEach(load -> Async.whenDone(load, (loaded, thrown) -> woken.complete(true)));
+    loads.clear();
     LongPoll.awaitAny(
         broker,
         conditions,
         until.minimum(broker.deadlineAfter(WAIT_STEP_MS)),
         context,
-        () -> resume(false));
+        () -> woken.complete(true));
+    var unused = woken.thenRun(() -> resume(false));
   }
 
   /** Timers count whole milliseconds. */
@@ -185,6 +191,10 @@ final class LocalKafkaFetch {
     }
     try {
       return read(read, known, view, mayBlock);
+    } catch (NotLoaded e) {
+      // The other partitions start their loads too, and the response has those that are ready.
+      loads.add(e.loaded());
+      return bounds(view, SegmentList.EMPTY).build();
     } catch (StoreException e) {
       return failed(partition.errorOf(e));
     } catch (RuntimeException e) {
@@ -334,6 +344,11 @@ final class LocalKafkaFetch {
           return (request.getReadCommitted() && offset < view.highWatermark())
               || missingBytes.addAndGet(-Math.max(1, logged - countedBytes.getAndSet(logged))) <= 0;
         });
+    return bounds(view, list);
+  }
+
+  private KafkaReadResult.Builder bounds(GroupView view, SegmentList list) {
+    Partition partition = reads.partitions().get(view.groupId());
     long logEnd = list.highWatermark(view.highWatermark());
     return KafkaReadResult.newBuilder()
         .setLogStartOffset(view.logStartOffset())

@@ -5,6 +5,9 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
+import dev.almadia.broker.partition.tier.Bucket;
+import dev.almadia.broker.partition.tier.RangeCache;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.storage.SegmentFiles;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -12,9 +15,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** The segment files of this broker, and the memory for their indexes. Any thread. */
+/**
+ * The segment files of this broker, its object store, and the memory for their indexes. Any thread.
+ */
 public final class LocalSegments {
   private static final long CACHE_BYTES_MAX = 64 << 20;
+  private static final int CHUNK_BYTES_MIN = 256;
 
   /** Something in memory that can be made again. */
   interface Cached {
@@ -28,6 +34,9 @@ public final class LocalSegments {
   private final SegmentLimits limits;
   private final Map<Long, SegmentShelf> shelves = new ConcurrentSkipListMap<>();
   final Counter damaged;
+  final Counter lostObjects;
+  final RangeCache ranges;
+  private final Bucket bucket;
 
   /** Indexes of segments, and the keys of logs. The least recently used is dropped. */
   final Cache<Object, Cached> cache =
@@ -44,7 +53,12 @@ public final class LocalSegments {
           .build();
 
   /** Finds the files that are on the disk. */
-  public LocalSegments(SegmentFiles files, SegmentLimits limits, MeterRegistry meters) {
+  public LocalSegments(
+      BrokerContext broker, SegmentFiles files, SegmentLimits limits, Bucket bucket) {
+    MeterRegistry meters = broker.meters();
+    this.bucket = bucket;
+    this.ranges = new RangeCache(broker, bucket, Math.max(CHUNK_BYTES_MIN, limits.blockBytes()));
+    this.lostObjects = Metric.OBJECTS_LOST.counter(meters);
     this.files = files;
     this.limits = limits;
     this.damaged = Metric.SEGMENTS_DAMAGED.counter(meters);
@@ -56,6 +70,10 @@ public final class LocalSegments {
 
   public SegmentFiles files() {
     return files;
+  }
+
+  public Bucket bucket() {
+    return bucket;
   }
 
   public SegmentLimits limits() {

@@ -4,15 +4,20 @@ package dev.almadia.broker.partition.log;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.KeyDigest;
+import dev.almadia.broker.partition.tier.NotLoaded;
+import dev.almadia.broker.partition.tier.RangeCache;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.LongPoll;
 import dev.almadia.broker.routing.ReadPool;
+import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.KnownProducers;
 import dev.almadia.internal.v1.OpenInPartitionsRequest;
 import dev.almadia.internal.v1.PartitionOpening;
@@ -25,6 +30,7 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +87,27 @@ public final class Partition {
    * this replica leads.
    */
   public CompletableFuture<GroupView> confirmLeader() {
-    return LeaderReads.read(broker, raftGroupId, view -> view);
+    MetadataImage.PartitionOfTopic restoring = restoring();
+    return restoring != null
+        ? Async.refused(
+            TopicErrors.restoring(restoring.topic().name(), restoring.partition().partition()))
+        : LeaderReads.read(broker, raftGroupId, view -> view);
+  }
+
+  /**
+   * The partition while this replica has not applied its whole restore; otherwise null. It serves
+   * nothing until then.
+   */
+  public MetadataImage.@Nullable PartitionOfTopic restoring() {
+    MetadataImage.PartitionOfTopic placed =
+        segments.list().state().getRestore().getLast()
+            ? null
+            : broker.image().partitionOf(raftGroupId);
+    return placed != null
+            && placed.partition().partition()
+                < placed.topic().config().getRestoredFrom().getGroupIdsCount()
+        ? placed
+        : null;
   }
 
   /** The end for readers of committed records: before the oldest open Kafka transaction. */
@@ -109,8 +135,35 @@ public final class Partition {
     LongPoll.await(broker, raftGroupId, condition, until, call, next);
   }
 
-  /** Runs work that blocks on the read pool or one of its lanes. */
+  /**
+   * Runs work that blocks on the read pool or one of its lanes. The work runs again after each wait
+   * for the object store.
+   */
   public <T> CompletableFuture<T> read(ReadPool pool, Supplier<T> work) {
+    return read(pool, work, broker.nanoTime());
+  }
+
+  private <T> CompletableFuture<T> read(ReadPool pool, Supplier<T> work, long startNanos) {
+    return readOnce(pool, work)
+        .exceptionallyCompose(
+            thrown -> {
+              if (!(Statuses.unwrap(thrown) instanceof NotLoaded waiting)) {
+                return CompletableFuture.failedFuture(thrown);
+              }
+              boolean isLate =
+                  broker.nanoTime() - startNanos
+                      >= TimeUnit.MILLISECONDS.toNanos(RangeCache.LOAD_MS_MAX);
+              return isLate
+                  ? CompletableFuture.failedFuture(
+                      shared
+                          .segments()
+                          .bucket()
+                          .unavailable("a read needs more than it gives in time"))
+                  : waiting.loaded().thenCompose(loaded -> read(pool, work, startNanos));
+            });
+  }
+
+  private <T> CompletableFuture<T> readOnce(ReadPool pool, Supplier<T> work) {
     return pool.supply(
         () -> {
           try {

@@ -23,13 +23,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The segments of one local replica: its list, and reads of the files. A read blocks. It throws
  * NOT_FOUND if the list has changed, and a {@link BrokerException} if a listed file is missing or
- * damaged. Only that file is then copied again; the replica stays. Any thread.
+ * damaged. Only that file is then copied again; the replica stays. A segment that is only in the
+ * object store does not block: its read throws {@link NotLoaded}. Any thread.
  */
 public final class PartitionSegments {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionSegments.class);
@@ -61,6 +63,11 @@ public final class PartitionSegments {
   // Written by the thread of the segments while this replica leads.
   private volatile SegmentReport progress = SegmentReport.getDefaultInstance();
 
+  /** The last object that a read found missing or damaged. Any reader writes it. */
+  private volatile @Nullable LostObject lostObject;
+
+  private record LostObject(Segment segment, String problem) {}
+
   PartitionSegments(LocalPartitions shared, long raftGroupId, SegmentTable table) {
     this.broker = shared.broker;
     this.local = shared.segments();
@@ -71,6 +78,11 @@ public final class PartitionSegments {
   /** The applied list. */
   public SegmentList list() {
     return table.list();
+  }
+
+  /** The term of the last applied entry. */
+  public long appliedTerm() {
+    return table.appliedTerm();
   }
 
   public SegmentShelf shelf() {
@@ -117,19 +129,89 @@ public final class PartitionSegments {
   }
 
   public <T> T read(Segment segment, Function<SegmentReader, T> step) {
-    return read(segment, Lease.NONE, step);
+    return read(segment, Lease.NONE, false, step);
   }
 
-  private <T> T read(Segment segment, Lease lease, Function<SegmentReader, T> step) {
-    SegmentReader.Source file = new File(local.files(), raftGroupId, segment.getName(), lease);
+  /** As {@link #read}, for a reader that will go on where this step ends. */
+  public <T> T readInOrder(Segment segment, Function<SegmentReader, T> step) {
+    return read(segment, Lease.NONE, true, step);
+  }
+
+  private SegmentReader readerOf(Segment segment, SegmentReader.Source file) {
+    IndexName name = new IndexName(raftGroupId, segment.getName());
+    CachedIndex cached = (CachedIndex) local.cache.getIfPresent(name);
+    if (cached == null) {
+      cached = new CachedIndex(SegmentIndex.read(segment, file));
+      local.cache.put(name, cached);
+    }
+    return new SegmentReader(segment, cached.index(), file);
+  }
+
+  private <T> T readObject(
+      Segment segment, Lease lease, boolean isInOrder, Function<SegmentReader, T> step) {
+    ObjectSource source = new ObjectSource(local, raftGroupId, segment, lease);
     try {
-      IndexName name = new IndexName(raftGroupId, segment.getName());
-      CachedIndex cached = (CachedIndex) local.cache.getIfPresent(name);
-      if (cached == null) {
-        cached = new CachedIndex(SegmentIndex.read(segment, file));
-        local.cache.put(name, cached);
+      T result = step.apply(readerOf(segment, source));
+      if (isInOrder) {
+        SegmentList list = list();
+        source.readAhead(
+            list.segments().subList(list.numberOf(segment.getEndOffset()), list.segments().size()));
       }
-      return step.apply(new SegmentReader(segment, cached.index(), file));
+      return result;
+    } catch (StoreException e) {
+      if (e.reason() == StoreException.Reason.NEWER_VERSION) {
+        throw e;
+      }
+      if (!list().contains(segment) || !list().current(segment).equals(segment)) {
+        throw new StoreException(
+            StoreException.Reason.NOT_FOUND, "segment " + segment.getName() + " was replaced", e);
+      }
+      String key = source.object().key();
+      String problem =
+          String.valueOf(e.getMessage()).contains(key)
+              ? String.valueOf(e.getMessage())
+              : "the object " + key + " is damaged: " + e.getMessage();
+      local.ranges.fail(source.object(), e);
+      markLostObject(segment, problem);
+      throw error(
+          ErrorReason.ERROR_REASON_DATA_CORRUPTION,
+          segment.getFirstOffset(),
+          segment.getEndOffset(),
+          "cannot be read from the object store: " + problem);
+    }
+  }
+
+  /** Reports an object until its segment leaves the list, or a check finds all objects intact. */
+  public void markLostObject(Segment segment, String problem) {
+    LostObject lost =
+        new LostObject(
+            segment,
+            "offsets "
+                + segment.getFirstOffset()
+                + " to "
+                + (segment.getEndOffset() - 1)
+                + ": "
+                + problem);
+    if (!lost.equals(lostObject)) {
+      local.lostObjects.increment();
+      LOG.error("Raft group {} has lost {}", raftGroupId, lost.problem());
+    }
+    lostObject = lost;
+  }
+
+  public void markObjectsIntact() {
+    lostObject = null;
+  }
+
+  private <T> T read(
+      Segment segment, Lease lease, boolean isInOrder, Function<SegmentReader, T> step) {
+    Segment listed = list().current(segment);
+    if (shelf().isOnlyUploaded(listed)) {
+      return readObject(listed, lease, isInOrder, step);
+    }
+    try {
+      return step.apply(
+          readerOf(segment, new File(local.files(), raftGroupId, segment.getName(), lease)));
     } catch (StoreException e) {
       if (e.reason() == StoreException.Reason.EXHAUSTED
           || e.reason() == StoreException.Reason.NEWER_VERSION) {
@@ -140,6 +222,9 @@ public final class PartitionSegments {
             StoreException.Reason.NOT_FOUND, "segment " + segment.getName() + " was replaced", e);
       }
       markDamaged(segment.getName(), String.valueOf(e.getMessage()));
+      if (list().current(segment).getUploaded()) {
+        return readObject(list().current(segment), lease, isInOrder, step);
+      }
       shelf().want(segment);
       throw shelf().isLost(segment)
           ? error(
@@ -205,9 +290,26 @@ public final class PartitionSegments {
   void scan(Scan scan, long endOffset) {
     while (!scan.isFull() && scan.nextOffset() < endOffset) {
       Segment segment = segmentAt(scan.list(), scan.nextOffset());
-      long bytesMax = Math.min(READ_BYTES_MAX, scan.bytesToLoad());
-      List<SegmentReader.Batch> batches =
-          read(segment, scan.lease(), reader -> reader.read(scan.nextOffset(), bytesMax));
+      long bytesMax =
+          Math.min(
+              Math.min(READ_BYTES_MAX, scan.bytesToLoad()),
+              shelf().isOnlyUploaded(segment) ? local.ranges.windowBytes() : Long.MAX_VALUE);
+      List<SegmentReader.Batch> batches;
+      try {
+        batches =
+            read(
+                segment,
+                scan.lease(),
+                scan.lease() != Lease.NONE,
+                reader -> reader.read(scan.nextOffset(), bytesMax));
+      } catch (BrokerException e) {
+        if (scan.scannedBytes() == 0) {
+          throw e;
+        }
+        // The reader gets what is there, and the error with its next read.
+        scan.stop();
+        return;
+      }
       if (batches.isEmpty()) {
         scan.skipGap(Math.min(endOffset, segment.getEndOffset()));
       }
@@ -250,11 +352,14 @@ public final class PartitionSegments {
     return -1;
   }
 
-  /** The batch that retention sees at a listed offset. A trim can pass a segment that is lost. */
+  /**
+   * The batch that retention sees at a listed offset. A trim can pass a segment that is lost. In
+   * the object store, retention goes by whole segments.
+   */
   LoggedBatch batchAt(SegmentList list, long offset) {
     Segment segment = segmentAt(list, offset);
     long startBytes = list.startBytes(list.numberOf(offset));
-    return shelf().isLost(segment)
+    return shelf().isLost(segment) || shelf().isOnlyUploaded(segment)
         ? SegmentReader.asOneBatch(segment, startBytes)
         : read(segment, reader -> reader.batchAt(offset, startBytes));
   }
@@ -275,10 +380,8 @@ public final class PartitionSegments {
   }
 
   /** Notes for reports how late the leader's work is, and why it fails. */
-  public void setProgress(long lateMs, String problem) {
-    if (lateMs != progress.getLateMs() || !problem.equals(progress.getProblem())) {
-      progress = SegmentReport.newBuilder().setLateMs(lateMs).setProblem(problem).build();
-    }
+  public void setProgress(SegmentReport report) {
+    progress = report;
   }
 
   public SegmentReport report() {
@@ -291,6 +394,19 @@ public final class PartitionSegments {
             .setSegments(list.segments().size())
             .setBytes(list.bytes())
             .setCompactedBefore(list.compactedBefore());
+    if (list.uploadedCount() > 0) {
+      report
+          .setUploadedBytes(list.uploadedBytes())
+          .setUploadedLocalBytes(shelf().uploaded(list).stream().mapToLong(Segment::getBytes).sum())
+          .setStoreProblem(
+              progress.getStoreProblem().isEmpty()
+                  ? local.bucket().problem()
+                  : progress.getStoreProblem());
+    }
+    LostObject lost = lostObject;
+    if (lost != null && list.contains(lost.segment())) {
+      report.setObjectProblem(lost.problem());
+    }
     List<Segment> missing = shelf().missing(list);
     if (!missing.isEmpty()) {
       report

@@ -5,9 +5,11 @@ import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.segment.SegmentTable;
 import dev.almadia.broker.partition.log.PartitionSegments.Outcome;
 import dev.almadia.internal.v1.PartitionControl;
+import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.raft.core.EntryDraft;
 import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.core.Invariant;
 import dev.almadia.raft.core.config.QuorumMath;
 import dev.almadia.raft.shard.ProposalFailure;
 import java.util.Set;
@@ -42,7 +44,9 @@ final class SegmentProposal implements PartitionProposal {
     if (place.term() != term) {
       return null;
     }
-    if (change.hasSegment() && !new QuorumMath(place.config()).isQuorum(holders::contains)) {
+    if (change.hasSegment()
+        && !change.getSegment().getUploaded()
+        && !new QuorumMath(place.config()).isQuorum(holders::contains)) {
       withoutEntry = Outcome.POSTPONED;
       return null;
     }
@@ -57,6 +61,18 @@ final class SegmentProposal implements PartitionProposal {
             .setSegments(change.toBuilder().setStartOffset(startOffset))
             .build()
             .toByteArray();
+    if (change.hasAdoption()) {
+      Invariant.check(
+          place.nextOffset() == table.list().state().getRestore().getEndOffset(),
+          "a partition has offset {} before its restore has ended",
+          place.nextOffset());
+      long highestMs =
+          change.getAdoption().getSegmentsList().stream()
+              .mapToLong(Segment::getHighestTimestampMs)
+              .reduce(place.lastMaxTimestampMs(), Math::max);
+      return new EntryDraft(
+          EntryKind.CONTROL, change.getAdoption().getEndOffset(), highestMs, control, true);
+    }
     return new EntryDraft(
         EntryKind.CONTROL, place.nextOffset(), place.lastMaxTimestampMs(), control);
   }

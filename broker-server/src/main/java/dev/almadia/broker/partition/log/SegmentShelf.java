@@ -28,6 +28,7 @@ public final class SegmentShelf {
   // The results for this list and term; a change of the shelf drops them.
   private @Nullable SegmentList knownList;
   private List<Segment> missing = List.of();
+  private List<Segment> uploaded = List.of();
   private long sweptTerm = -1;
 
   /** The segment that a reader has missed last. */
@@ -74,6 +75,17 @@ public final class SegmentShelf {
     return intactBytes(segment.getName()) == segment.getFileBytes();
   }
 
+  /** Whether a read of a segment must go to the object store. */
+  public boolean isOnlyUploaded(Segment segment) {
+    return segment.getUploaded() && !holds(segment);
+  }
+
+  /** The listed segments that are both here and in the object store, by offset. */
+  public synchronized List<Segment> uploaded(SegmentList list) {
+    List<Segment> unused = missing(list);
+    return uploaded;
+  }
+
   synchronized void want(Segment segment) {
     wanted = segment;
   }
@@ -82,7 +94,14 @@ public final class SegmentShelf {
   public synchronized List<Segment> missing(SegmentList list) {
     if (!list.equals(knownList)) {
       knownList = list;
-      missing = list.segments().stream().filter(segment -> !holds(segment)).toList();
+      missing =
+          list.segments().stream()
+              .filter(segment -> !segment.getUploaded() && !holds(segment))
+              .toList();
+      uploaded =
+          list.segments().subList(0, list.uploadedCount()).stream()
+              .filter(segment -> has(segment.getName()))
+              .toList();
       sweptTerm = -1;
     }
     return missing;

@@ -314,6 +314,7 @@ public final class PartitionReader {
     @Override
     public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       return !Retryable.isOverload(error)
+          && !Retryable.isOfObjectStore(error)
           && (LeaderCall.Steps.super.isRetryable(error, wasForwarded)
               || error.reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     }

@@ -298,6 +298,7 @@ final class SubscribeSession {
     @Override
     public boolean shouldRetry(BrokerError error, long failingNanos) {
       return Retryable.is(error)
+          && !Retryable.isOfObjectStore(error)
           && call.hop() == Hop.PROXY
           && !broker.isCutOff()
           && failingNanos <= LEADERLESS_NANOS_MAX;

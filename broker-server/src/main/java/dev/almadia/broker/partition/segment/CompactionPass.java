@@ -101,7 +101,7 @@ final class CompactionPass {
         segment,
         (first, count) ->
             isListed(segment)
-                ? partition.segments().read(segment, reader -> reader.pages(first, count))
+                ? partition.segments().readInOrder(segment, reader -> reader.pages(first, count))
                 : ByteBuffer.allocate(0));
   }
 
@@ -127,7 +127,18 @@ final class CompactionPass {
 
   private CompletableFuture<Ok> rewrite(Superseded found) {
     Segment before = found.segment();
-    Superseded.Survivors survivors = found.survivors(rowsOf(before), plan.expiredBefore());
+    KeyRows rows = rowsOf(before);
+    Superseded.Selection selection = found.new Selection();
+    List<Superseded.Survivors> selected = new ArrayList<>();
+    return work.unhurried(
+            () -> {
+              selected.add(selection.finish(rows, plan.expiredBefore()));
+              return 0;
+            })
+        .thenCompose(ok -> rewrite(before, selected.get(0)));
+  }
+
+  private CompletableFuture<Ok> rewrite(Segment before, Superseded.Survivors survivors) {
     return builds
         .rewrite(
             partition,

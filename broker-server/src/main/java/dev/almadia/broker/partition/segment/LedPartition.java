@@ -9,25 +9,33 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.segment.CompactionRules;
+import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.partition.core.segment.PassPlan;
 import dev.almadia.broker.partition.core.segment.PlainRolls;
 import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.tier.Backups;
+import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
+import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.CompactPartitionResponse;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.RestoreSource;
+import dev.almadia.v1.TopicConfig;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -40,12 +48,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses and runs the next job of one partition in one term of its leader: a roll, a key index, a
- * step of a pass, or a merge. It runs one at a time. Thread of the segments only.
+ * Chooses and runs the next job of one partition in one term of its leader: a step of a restore, a
+ * mark of uploads, a roll, a key index, a step of a pass, or a merge. It runs one at a time. Thread
+ * of the segments only.
  */
 final class LedPartition {
   private static final Logger LOG = LoggerFactory.getLogger(LedPartition.class);
   private static final long NEVER = Long.MIN_VALUE;
+  private static final int SPANS_PER_RETENTION = 8;
 
   /** A pass that has been due for so long yields to writers no more. */
   private static final long PATIENCE_MS = TimeUnit.MINUTES.toMillis(5);
@@ -61,6 +71,11 @@ final class LedPartition {
   private final BrokerContext broker;
   private final SegmentChanges changes;
   private final PlainRolls plainRolls;
+  private final Uploads uploads;
+
+  /** The last list of a tiered topic in which nothing was worth a merge. */
+  private SegmentList unmerged = SegmentList.EMPTY;
+
   private boolean isBusy;
   private boolean isClosed;
   private boolean hasFailed;
@@ -88,29 +103,43 @@ final class LedPartition {
     this.broker = work.broker;
     this.partition = partition;
     this.term = term;
-    this.changes = new SegmentChanges(work, partition, term);
+    this.uploads = new Uploads(work, partition, term, this::advance);
+    this.changes = new SegmentChanges(work, partition, term, uploads);
     this.plainRolls = new PlainRolls(work.limits);
     this.retryNanos = broker.nanoTime();
   }
 
-  /** Called about every second. Returns how late compaction is, in milliseconds. */
-  long turn(GroupView view, PartitionOfTopic placed) {
+  /** Called about every second. Returns how late the work is, and why it fails. */
+  SegmentReport turn(GroupView view, PartitionOfTopic placed) {
     changes.watchHolders(view, !placed.partition().isSettled());
     advance();
+    uploads.advance();
     long lateMs =
         dueSinceNanos == NEVER
             ? 0
             : TimeUnit.NANOSECONDS.toMillis(broker.nanoTime() - dueSinceNanos);
-    partition.segments().setProgress(lateMs, problem);
+    SegmentReport progress =
+        SegmentReport.newBuilder()
+            .setLateMs(lateMs)
+            .setProblem(problem)
+            .setUploadLateMs(uploads.lateMs())
+            .setStoreProblem(uploads.problem())
+            .build();
+    partition.segments().setProgress(progress);
     if (hasPassTurn) {
       work.setYielding(jobs.journalLoad() > 0 && lateMs < PATIENCE_MS && work.room(false) > 0);
     }
-    return lateMs;
+    return progress;
   }
 
   /** Whether a job runs, is due or has failed. */
   boolean hasWork() {
-    return isBusy || hasFailed || dueSinceNanos != NEVER || waiting != null || served != null;
+    return isBusy
+        || hasFailed
+        || dueSinceNanos != NEVER
+        || waiting != null
+        || served != null
+        || uploads.hasWork();
   }
 
   /** Rolls all that the log has now, and then runs a thorough pass. */
@@ -127,7 +156,7 @@ final class LedPartition {
   /** The term has ended here. */
   void close() {
     isClosed = true;
-    partition.segments().setProgress(0, "");
+    partition.segments().setProgress(SegmentReport.getDefaultInstance());
     refuseRequests(LeaderReads.noLeader(broker, partition.raftGroupId()));
     if (!isBusy) {
       endPass();
@@ -166,8 +195,8 @@ final class LedPartition {
     if (isClosed || (pass != null && pass.isOver())) {
       endPass();
     }
-
     advance();
+    uploads.advance();
   }
 
   /** One partition that fails holds up no other. */
@@ -178,6 +207,7 @@ final class LedPartition {
             : cause instanceof BrokerException e ? e.error() : Errors.internal(broker.brokerId());
     if (Retryable.is(error)
         && error.reason() != ErrorReason.ERROR_REASON_QUORUM_LOST
+        && !Retryable.isOfObjectStore(error)
         && !isOfTheDisk(cause)) {
       // A trim, a change of settings or a copy was in the way. The next turn begins anew.
       waiting = waiting == null ? served : waiting;
@@ -248,9 +278,16 @@ final class LedPartition {
     if (placed == null) {
       return null;
     }
+    if (partition.restoring() != null) {
+      return adopt(placed);
+    }
     if (hasFailed && changes.holdsUnlisted()) {
       // No other job may be due, as when a trim has overtaken a roll.
       return changes.commit(SegmentChange.newBuilder(), false, () -> true);
+    }
+    SegmentChange.Builder mark = uploads.mark();
+    if (mark != null) {
+      return changes.commit(mark, false, () -> true);
     }
     if (TopicCompaction.isOn(placed.topic().config())) {
       CompletableFuture<Ok> job = nextOfCompaction(placed);
@@ -264,9 +301,76 @@ final class LedPartition {
     if (waiting != null || served != null) {
       refuseRequests(TopicCompaction.checkOn(placed.topic()).error());
     }
-    CompletableFuture<Ok> job = nextPlainRoll(placed.topic());
+    CompletableFuture<Ok> job =
+        TopicTiering.isOn(placed.topic().config())
+            ? nextOfTiering(placed.topic().config())
+            : nextPlainRoll(placed.topic());
     problem = job == null ? "" : problem;
     return job;
+  }
+
+  /** Lists the next segments of the partition that this one is restored from. */
+  private CompletableFuture<Ok> adopt(PartitionOfTopic placed) {
+    RestoreSource source = placed.topic().config().getRestoredFrom();
+    SegmentList list = partition.segments().list();
+    return work.here(
+            work.bucket.call(
+                Lane.UPKEEP,
+                store ->
+                    Backups.manifest(
+                        store,
+                        new ObjectKeys(source.getClusterId()),
+                        source.getGroupIds(placed.partition().partition()),
+                        list.state().getRestore().getManifest())))
+        .thenCompose(
+            manifest -> {
+              if (partition.segments().list().version() != list.version()) {
+                throw SegmentChanges.outdated();
+              }
+              return changes.commit(
+                  TieringRules.adoption(list, term, manifest, work.limits.adoptedMax()),
+                  false,
+                  () -> true);
+            });
+  }
+
+  /**
+   * A topic with few records rolls small segments, which would fill its list within two years. So
+   * they are merged.
+   */
+  private @Nullable CompletableFuture<Ok> nextOfTiering(TopicConfig config) {
+    GroupView view = changes.view();
+    SegmentList list = partition.segments().list();
+    LoggedBatch first = firstRollable(view);
+    if (first != null
+        && (partition.hasManyAborted()
+            || TieringRules.isRollDue(config, first, broker.wallMillis())
+            || work.limits.isFull(
+                partition.loggedBytes() - first.startBytes(),
+                view.highWatermark() - first.firstOffset()))) {
+      return roll(Long.MAX_VALUE, Long.MAX_VALUE, false);
+    }
+    if (list.equals(unmerged)
+        || !uploads.problem().isEmpty()
+        || work.room(false) < 2 * work.limits.bytes()) {
+      return null;
+    }
+    // Retention drops whole segments, so none may span much of it.
+    List<Segment> small =
+        CompactionRules.merge(
+            list,
+            list.uploadedCount(),
+            work.limits,
+            RetentionLimits.of(config).timeMs() / SPANS_PER_RETENTION);
+    unmerged = small.isEmpty() ? list : unmerged;
+    return small.isEmpty()
+        ? null
+        : jobs.writes
+            .run(() -> jobs.builds.join(partition, changes.newName(), small))
+            .thenCompose(
+                segment ->
+                    changes.commit(
+                        SegmentChange.newBuilder().setSegment(segment), false, () -> true));
   }
 
   private @Nullable CompletableFuture<Ok> nextPlainRoll(TopicImage topic) {
@@ -306,9 +410,18 @@ final class LedPartition {
             .filter(segment -> !segment.hasKeys())
             .findFirst()
             .orElse(null);
+    // Only uploaded records supersede, so that every manifest is a correct table.
+    boolean isTiered = TopicTiering.isOn(placed.topic().config());
+    boolean isReady =
+        isRolled
+            && (waiting == null
+                || !isTiered
+                || list.isEmpty()
+                || TieringRules.restoredEnd(list)
+                    >= Math.min(waiting.highWatermark(), list.endOffset()));
     PassPlan plan =
         pass == null && unindexed == null
-            ? rules.pass(list, now, waiting != null && isRolled)
+            ? rules.pass(isTiered ? list.uploadedPart() : list, now, waiting != null && isReady)
             : null;
     boolean hasOtherJob = pass != null || unindexed != null || (plan != null && hasPassTurn);
     askForTurn(pass != null || plan != null);
@@ -318,6 +431,7 @@ final class LedPartition {
           && (!isRolled
               || partition.needsRoll()
               || partition.hasManyAborted()
+              || (isTiered && TieringRules.isRollDue(placed.topic().config(), first, now.nowMs()))
               || rules.isRollDue(list, first, now))) {
         hasJustRolled = true;
         return roll(Long.MAX_VALUE, rules.oldMs(now), true);
@@ -327,7 +441,7 @@ final class LedPartition {
     if (unindexed != null) {
       return rewrite(List.of(unindexed));
     }
-    if (isRolled && served == null && pass == null && (plan == null || hasPassTurn)) {
+    if (isReady && served == null && pass == null && (plan == null || hasPassTurn)) {
       served = waiting;
       waiting = null;
     }

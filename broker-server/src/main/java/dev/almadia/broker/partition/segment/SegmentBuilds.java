@@ -30,6 +30,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -167,8 +168,32 @@ final class SegmentBuilds {
       List<Segment> inputs,
       LongPredicate stays,
       long expiredBefore) {
-    NewFile file = new NewFile(partition, name, "rewrite", true);
-    SegmentWriter writer = new SegmentWriter(file::write, limits.blockBytes(), true);
+    return rewrite(
+        partition,
+        name,
+        inputs,
+        true,
+        (writer, batch) -> addSurvivors(writer, batch, stays, expiredBefore));
+  }
+
+  /** Makes one segment without a key index from adjacent ones, and keeps every batch. */
+  CompletableFuture<Segment> join(Partition partition, String name, List<Segment> inputs) {
+    return rewrite(
+        partition,
+        name,
+        inputs,
+        false,
+        (writer, batch) -> writer.add(batch.bytes(), batch.isAborted()));
+  }
+
+  private CompletableFuture<Segment> rewrite(
+      Partition partition,
+      String name,
+      List<Segment> inputs,
+      boolean indexesKeys,
+      BiConsumer<SegmentWriter, SegmentReader.Batch> add) {
+    NewFile file = new NewFile(partition, name, "rewrite", indexesKeys);
+    SegmentWriter writer = new SegmentWriter(file::write, limits.blockBytes(), indexesKeys);
     Deque<Segment> left = new ArrayDeque<>(inputs);
     long[] nextOffset = {0};
     LongSupplier step =
@@ -179,10 +204,11 @@ final class SegmentBuilds {
           List<SegmentReader.Batch> batches =
               partition
                   .segments()
-                  .read(left.element(), reader -> reader.read(nextOffset[0], limits.stepBytes()));
+                  .readInOrder(
+                      left.element(), reader -> reader.read(nextOffset[0], limits.stepBytes()));
           long bytes = 1;
           for (SegmentReader.Batch batch : batches) {
-            addSurvivors(writer, batch, stays, expiredBefore);
+            add.accept(writer, batch);
             nextOffset[0] = batch.nextOffset();
             bytes += batch.bytes().length();
           }

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -29,8 +30,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Changes the list of one partition in one term of its leader. A new segment is listed only when a
- * majority has it. During a move, it also tells Raft which replicas have all segments. Thread of
- * the segments only.
+ * majority or the object store has it. During a move, it also tells Raft which replicas have all
+ * segments. Thread of the segments only.
  */
 final class SegmentChanges {
   private static final long CALL_MS = SegmentCopies.PREPARE_WAIT_MS + 3_000;
@@ -39,6 +40,7 @@ final class SegmentChanges {
   private final SegmentWork work;
   private final Partition partition;
   private final long term;
+  private final Uploads uploads;
 
   /** During a move: the replicas that have all files of the list with holdersVersion. */
   private final Set<Integer> holders = new TreeSet<>();
@@ -46,7 +48,8 @@ final class SegmentChanges {
   private long holdersVersion;
   private boolean isAsking;
 
-  SegmentChanges(SegmentWork work, Partition partition, long term) {
+  SegmentChanges(SegmentWork work, Partition partition, long term, Uploads uploads) {
+    this.uploads = uploads;
     this.work = work;
     this.partition = partition;
     this.term = term;
@@ -87,9 +90,23 @@ final class SegmentChanges {
    */
   CompletableFuture<Ok> commit(
       SegmentChange.Builder change, boolean isRolled, BooleanSupplier isWanted) {
-    return new Change(
-            change.setVersion(partition.segments().list().version()).build(), isRolled, isWanted)
-        .run();
+    SegmentList list = partition.segments().list();
+    change.setVersion(list.version());
+    if (isRolled
+        || !change.hasSegment()
+        || !list.isUploaded(change.getSegment().getFirstOffset())) {
+      return new Change(change.build(), isRolled, change.hasSegment(), isWanted).run();
+    }
+    // It replaces uploaded segments. Replicas get a file only if the leader still had those.
+    boolean isLocal =
+        partition
+            .segments()
+            .shelf()
+            .holds(list.segments().get(list.numberOf(change.getSegment().getFirstOffset())));
+    change.getSegmentBuilder().setUploaded(true);
+    return uploads
+        .store(change.getSegment())
+        .thenCompose(ok -> new Change(change.build(), false, isLocal, isWanted).run());
   }
 
   /**
@@ -104,19 +121,21 @@ final class SegmentChanges {
   private final class Change {
     private final SegmentChange change;
     private final boolean isRolled;
+    private final boolean needsReplicas;
     private final BooleanSupplier isWanted;
     private final Set<Integer> prepared = new TreeSet<>();
     private final Deadline patience = work.broker.deadlineAfter(work.limits.replicaWaitMs());
 
-    Change(SegmentChange change, boolean isRolled, BooleanSupplier isWanted) {
+    Change(
+        SegmentChange change, boolean isRolled, boolean needsReplicas, BooleanSupplier isWanted) {
+      this.needsReplicas = needsReplicas;
       this.change = change;
       this.isRolled = isRolled;
       this.isWanted = isWanted;
     }
 
     CompletableFuture<Ok> run() {
-      return work.repeat(
-          () -> change.hasSegment() ? prepare().thenCompose(this::decide) : propose());
+      return work.repeat(() -> needsReplicas ? prepare().thenCompose(this::decide) : propose());
     }
 
     /** Asks all that lack the segment, and says whether one of them is making it. */
@@ -191,7 +210,7 @@ final class SegmentChanges {
       if (brokerId == work.broker.brokerId()) {
         calls.add(
             CompletableFuture.completedFuture(
-                Decision.accept(SegmentCopies.stateOf(partition, view(), request).build())));
+                Decision.accept(SegmentCopies.stateOf(work, partition, view(), request).build())));
       } else if (work.broker.isReachable(brokerId)) {
         calls.add(
             Async.decided(

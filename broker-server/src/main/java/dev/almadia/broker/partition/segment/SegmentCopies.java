@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.log.LocalSegments;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.SegmentShelf;
@@ -128,7 +129,7 @@ public final class SegmentCopies {
           if (view == null) {
             return CompletableFuture.completedFuture(PrepareSegmentResponse.getDefaultInstance());
           }
-          PrepareSegmentResponse.Builder response = stateOf(partition, view, request);
+          PrepareSegmentResponse.Builder response = stateOf(work, partition, view, request);
           if (!request.hasSegment() || response.getHeld()) {
             return CompletableFuture.completedFuture(response.build());
           }
@@ -147,13 +148,20 @@ public final class SegmentCopies {
 
   /** What a replica has now. */
   static PrepareSegmentResponse.Builder stateOf(
-      Partition partition, GroupView view, PrepareSegmentRequestOrBuilder request) {
+      SegmentWork work,
+      Partition partition,
+      GroupView view,
+      PrepareSegmentRequestOrBuilder request) {
     var response = PrepareSegmentResponse.newBuilder().setReplicaId(view.selfId());
     SegmentShelf shelf = partition.segments().shelf();
     SegmentList list = partition.segments().list();
     return request.hasSegment()
         ? response.setHeld(shelf.holds(request.getSegment()))
-        : response.setVersion(list.version()).setComplete(shelf.missing(list).isEmpty());
+        : response
+            .setVersion(list.version())
+            .setComplete(
+                shelf.missing(list).isEmpty()
+                    && (list.uploadedCount() == 0 || work.bucket.checkMarker()));
   }
 
   /** Answers when the partition's preparation has ended, or after a while. */
@@ -218,11 +226,15 @@ public final class SegmentCopies {
                 return CompletableFuture.completedFuture(false);
               }
               Segment segment = left.next();
+              if (partition.segments().shelf().isOnlyUploaded(segment)) {
+                return CompletableFuture.completedFuture(true);
+              }
               return builds
                   .check(partition, segment)
                   .thenApply(
                       isIntact -> {
                         if (!isIntact
+                            && !partition.segments().list().current(segment).getUploaded()
                             && response.getProblem().isEmpty()
                             && partition.segments().list().contains(segment)) {
                           response.setProblem(
@@ -235,7 +247,15 @@ public final class SegmentCopies {
                         return true;
                       });
             })
-        .thenApply(ok -> response.build());
+        .thenCompose(
+            ok ->
+                request.getListsObjects()
+                    ? ObjectCheck.run(work, partition, request.getReadsObjects())
+                    : CompletableFuture.completedFuture(""))
+        .thenApply(
+            problem ->
+                (response.getProblem().isEmpty() ? response.setProblem(problem) : response)
+                    .build());
   }
 
   /** Looks at all files once. Called about every second. Returns the partitions that lack some. */
@@ -247,6 +267,7 @@ public final class SegmentCopies {
     for (Partition partition : listing) {
       int own = partition.segments().shelf().missing(partition.segments().list()).size();
       missing += own;
+      evict(partition);
       if (own > 0) {
         incomplete.add(partition.raftGroupId());
       }
@@ -259,6 +280,36 @@ public final class SegmentCopies {
     missingCount = missing;
     List.copyOf(local.raftGroups()).forEach(this::sweep);
     return incomplete;
+  }
+
+  /**
+   * Deletes files that the object store has too. A broker that has never reached the store keeps
+   * them.
+   */
+  private void evict(Partition partition) {
+    SegmentList list = partition.segments().list();
+    MetadataImage.PartitionOfTopic placed = broker.image().partitionOf(partition.raftGroupId());
+    if (placed == null || list.uploadedCount() == 0 || !work.bucket.checkMarker()) {
+      return;
+    }
+    SegmentShelf shelf = partition.segments().shelf();
+    boolean isDiskLow =
+        work.room(false)
+            < Math.max(2 * work.limits.bytes(), work.allowance.reserveBytes().getAsLong());
+    try {
+      for (Segment segment :
+          TieringRules.evicted(
+              placed.topic().config(), shelf.uploaded(list), broker.wallMillis(), isDiskLow)) {
+        // In this order, a read that loses its file does not take that for damage.
+        shelf.remove(segment.getName());
+        local.files().delete(partition.raftGroupId(), segment.getName());
+      }
+    } catch (StoreException e) {
+      LOG.warn(
+          "an uploaded segment of Raft group {} stays on the disk until the next start: {}",
+          partition.raftGroupId(),
+          e.getMessage());
+    }
   }
 
   private void sweep(long raftGroupId) {

@@ -9,6 +9,7 @@ import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.retention.GroupHolds;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReplicaSweep;
+import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.CompactPartitionResponse;
@@ -54,6 +55,7 @@ public final class SegmentJobs {
 
   // Written by the thread of the segments, read by a scrape.
   private volatile long lateMs;
+  private volatile long uploadLateMs;
 
   public SegmentJobs(SegmentWork work, GroupHolds holds) {
     this.work = work;
@@ -65,6 +67,7 @@ public final class SegmentJobs {
     this.writes = work.new Turns(1);
     this.passes = work.new Turns(1);
     Metric.COMPACTION_LATE_TIME.read(broker.meters(), this, jobs -> jobs.lateMs / 1e3);
+    Metric.UPLOAD_LATE_TIME.read(broker.meters(), this, jobs -> jobs.uploadLateMs / 1e3);
     for (Metric counted :
         List.of(Metric.SEGMENT_FAILURES, Metric.COMPACTION_PASSES, Metric.COMPACTION_RECORDS)) {
       var unused = counted.counter(broker.meters());
@@ -123,6 +126,7 @@ public final class SegmentJobs {
     List<GroupView> views = sweep.next(unfinished);
     unfinished = new TreeSet<>();
     long latestMs = 0;
+    long latestUploadMs = 0;
     for (GroupView view : views) {
       MetadataImage.PartitionOfTopic placed = image.partitionOf(view.groupId());
       if (placed == null || !work.partitions.isOpen(view.groupId())) {
@@ -135,7 +139,9 @@ public final class SegmentJobs {
       }
       if (view.role() == Role.LEADER && view.confirmed()) {
         LedPartition leading = of(view);
-        latestMs = Math.max(latestMs, leading.turn(view, placed));
+        SegmentReport progress = leading.turn(view, placed);
+        latestMs = Math.max(latestMs, progress.getLateMs());
+        latestUploadMs = Math.max(latestUploadMs, progress.getUploadLateMs());
         if (leading.hasWork()) {
           unfinished.add(view.groupId());
         }
@@ -144,6 +150,7 @@ public final class SegmentJobs {
       }
     }
     lateMs = latestMs;
+    uploadLateMs = latestUploadMs;
     measureJournal(logged);
     unfinished.addAll(copies.turn(listing));
   }

@@ -6,6 +6,8 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.tier.Bucket;
+import dev.almadia.broker.partition.tier.NotLoaded;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
@@ -56,6 +58,7 @@ public final class SegmentWork implements Executor {
   final BrokerContext broker;
   final LocalPartitions partitions;
   final SegmentLimits limits;
+  final Bucket bucket;
   final Allowance allowance;
   final Pace steps;
   final Pace copies;
@@ -73,6 +76,7 @@ public final class SegmentWork implements Executor {
     this.forwarder = leaders.forwarder();
     this.partitions = partitions;
     this.limits = partitions.segments().limits();
+    this.bucket = partitions.segments().bucket();
     this.thread = thread;
     this.allowance = allowance;
     this.steps =
@@ -148,11 +152,19 @@ public final class SegmentWork implements Executor {
         });
   }
 
-  /** As {@link #paced}, for work that can wait: it is slower while a pass yields to writers. */
+  /**
+   * As {@link #paced}, for work that can wait: it is slower while a pass yields to writers. A step
+   * that waits for the object store is repeated.
+   */
   CompletableFuture<Ok> unhurried(LongSupplier step) {
     return repeat(
         () -> {
-          long bytes = step.getAsLong();
+          long bytes;
+          try {
+            bytes = step.getAsLong();
+          } catch (NotLoaded e) {
+            return here(e.loaded()).thenApply(loaded -> true);
+          }
           return steps.spend(bytes).thenCombine(yielding.spend(bytes), (one, other) -> bytes > 0);
         });
   }

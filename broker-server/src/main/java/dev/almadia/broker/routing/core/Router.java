@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,7 @@ public final class Router {
   private final Supplier<MetadataImage> images;
   private final LeaderTable leaders;
   private final LongFunction<@Nullable GroupView> views;
+  private final LongPredicate isRestoring;
 
   /**
    * A router of this broker.
@@ -52,6 +55,17 @@ public final class Router {
       Supplier<MetadataImage> images,
       LeaderTable leaders,
       LongFunction<@Nullable GroupView> views) {
+    this(self, images, leaders, views, raftGroupId -> false);
+  }
+
+  /** A router that keeps calls away from local partitions until their restore has ended. */
+  public Router(
+      int self,
+      Supplier<MetadataImage> images,
+      LeaderTable leaders,
+      LongFunction<@Nullable GroupView> views,
+      LongPredicate isRestoring) {
+    this.isRestoring = isRestoring;
     this.self = self;
     this.images = images;
     this.leaders = leaders;
@@ -69,7 +83,13 @@ public final class Router {
       return new Route.Refused(
           Errors.partitionNotFound(topic, partition, found.partitions().size()));
     }
-    return routeRaftGroup(topic, partition, found.partitions().get(partition).raftGroupId(), hop);
+    Route route =
+        routeRaftGroup(topic, partition, found.partitions().get(partition).raftGroupId(), hop);
+    return found.config().hasRestoredFrom()
+            && route instanceof Route.Local local
+            && isRestoring.test(local.raftGroupId())
+        ? new Route.NoLeader(TopicErrors.restoring(topic, partition))
+        : route;
   }
 
   /** Where a call that changes metadata is done. */

@@ -266,8 +266,11 @@ public final class Invariants {
     long records = entry.nextOffset() - before;
     Ledgers.GroupFacts group = ledgers.facts(view.groupId());
     boolean holdsRecords = group != null && group.isPartition() && entry.kind() == EntryKind.DATA;
-    long expected = holdsRecords ? recordsIn(entry, before, broker, view) : records;
-    if (records != expected || (entry.kind() != EntryKind.DATA && records != 0)) {
+    long expected =
+        holdsRecords
+            ? recordsIn(entry, before, broker, view)
+            : entry.kind() == EntryKind.DATA ? records : SegmentLedger.adoptedBy(entry, before);
+    if (records != expected) {
       broken(
           "G3",
           "offsets are dense",

@@ -8,6 +8,7 @@ import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.ReplicaId;
@@ -46,6 +47,15 @@ public final class SegmentLedger {
 
   /** The lowest version of the list at which a replica has deleted each file. */
   private final Map<String, Long> deletedAt = new HashMap<>();
+
+  /** The segments that are in the object store. */
+  private final Set<String> objects = new HashSet<>();
+
+  /**
+   * The records of a restored partition are not in its log. A reader compares them with their
+   * source.
+   */
+  private boolean isRestored;
 
   private CompactionState compaction = CompactionState.getDefaultInstance();
   private GroupConfig config = GroupConfig.UNKNOWN;
@@ -92,7 +102,9 @@ public final class SegmentLedger {
   public void deleted(int brokerId, String name, SegmentList own) {
     deletedAt.merge(name, own.version(), Math::min);
     boolean isKnown = version >= own.version() && startOffset >= own.state().getStartOffset();
-    if (isKnown && listed.values().stream().anyMatch(segment -> segment.getName().equals(name))) {
+    if (isKnown
+        && !objects.contains(name)
+        && listed.values().stream().anyMatch(segment -> segment.getName().equals(name))) {
       broken("G1", "no listed segment is deleted", "broker " + brokerId + " deleted " + name);
     }
   }
@@ -104,6 +116,9 @@ public final class SegmentLedger {
    *     force
    */
   void commit(Entry entry, GroupConfig first) {
+    if (isRestored) {
+      return;
+    }
     config = config.voters().isEmpty() ? first : config;
     switch (entry.kind()) {
       case DATA, STAGED -> records.commit(entry);
@@ -120,16 +135,30 @@ public final class SegmentLedger {
     }
   }
 
-  private void control(Entry entry) {
-    PartitionControl control;
+  /** The offsets that an entry without records takes. Only a step of a restore has any. */
+  static long adoptedBy(Entry entry, long firstOffset) {
+    return entry.kind() == EntryKind.CONTROL && entry.nextOffset() != firstOffset
+        ? controlOf(entry).getSegments().getAdoption().getEndOffset() - firstOffset
+        : 0;
+  }
+
+  private static PartitionControl controlOf(Entry entry) {
     try {
-      control = PartitionControl.parseFrom(entry.payload());
+      return PartitionControl.parseFrom(entry.payload());
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  private void control(Entry entry) {
+    PartitionControl control = controlOf(entry);
     trim(control.getReadFrom());
     if (control.hasSegments()) {
       SegmentChange change = control.getSegments();
+      if (change.hasAdoption()) {
+        isRestored = true;
+        return;
+      }
       if (change.getVersion() != version) {
         broken(
             "G2",
@@ -140,6 +169,7 @@ public final class SegmentLedger {
         checkStored(change.getSegment(), entry);
         list(change);
       }
+      markUploaded(change.getUploadedBefore());
       compaction = change.hasCompaction() ? change.getCompaction() : compaction;
       version++;
       checkMark();
@@ -167,7 +197,9 @@ public final class SegmentLedger {
       broken("G1", "no listed segment is deleted", name + " was deleted before it was listed");
     }
 
-    if (!config.voters().isEmpty()
+    if (segment.getUploaded()) {
+      checkUploaded(name);
+    } else if (!config.voters().isEmpty()
         && !(isOnMajority(name, config.voters())
             && (!config.isJoint() || isOnMajority(name, config.outgoing())))) {
       broken(
@@ -175,6 +207,35 @@ public final class SegmentLedger {
           "a segment is listed only when a majority has it",
           name + " is on " + makers.get(name) + ", of " + config);
     }
+  }
+
+  private void markUploaded(long endOffset) {
+    listed
+        .headMap(endOffset, true)
+        .replaceAll(
+            (end, segment) -> {
+              checkUploaded(segment.getName());
+              return segment.toBuilder().setUploaded(true).build();
+            });
+  }
+
+  private void checkUploaded(String name) {
+    if (!objects.contains(name)) {
+      broken("G1", "an uploaded segment is in the object store", name + " is not");
+    }
+  }
+
+  /** The object store has got a segment. */
+  public void uploaded(String name) {
+    objects.add(name);
+  }
+
+  /** The object store has deleted a segment. */
+  public void swept(String name) {
+    objects.remove(name);
+    listed.values().stream()
+        .filter(segment -> segment.getUploaded() && segment.getName().equals(name))
+        .forEach(segment -> checkUploaded(name));
   }
 
   private boolean isOnMajority(String name, List<Integer> voters) {
@@ -185,7 +246,9 @@ public final class SegmentLedger {
 
   private void checkVoters() {
     for (Segment segment : listed.values()) {
-      if (config.isJoint() && !isOnMajority(segment.getName(), config.voters())) {
+      if (config.isJoint()
+          && !segment.getUploaded()
+          && !isOnMajority(segment.getName(), config.voters())) {
         broken(
             "G1",
             "new voters have all segments",

@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.ReplicaId;
@@ -90,22 +91,26 @@ public final class Convergence {
     return left != null ? left : untidy(there);
   }
 
-  /** A broker that lacks a listed segment, or has one that is not listed. */
+  /** A broker that lacks a listed segment which is not uploaded, or has one that is not listed. */
   private @Nullable String untidy(List<Integer> there) {
     for (int id : there) {
       SimBroker broker = cluster.broker(id);
       Set<SimSegments.Name> listed = new HashSet<>();
-      for (GroupView view : broker.views()) {
-        Objects.requireNonNull(broker.running())
-            .partitions()
-            .get(view.groupId())
-            .segments()
-            .list()
-            .segments()
-            .forEach(
-                segment -> listed.add(new SimSegments.Name(view.groupId(), segment.getName())));
-      }
       Set<SimSegments.Name> files = broker.disk().segments().names();
+      for (GroupView view : broker.views()) {
+        for (Segment segment :
+            Objects.requireNonNull(broker.running())
+                .partitions()
+                .get(view.groupId())
+                .segments()
+                .list()
+                .segments()) {
+          SimSegments.Name name = new SimSegments.Name(view.groupId(), segment.getName());
+          if (!segment.getUploaded() || files.contains(name)) {
+            listed.add(name);
+          }
+        }
+      }
       if (!listed.equals(files)) {
         return "broker "
             + id

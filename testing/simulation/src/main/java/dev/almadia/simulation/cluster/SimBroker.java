@@ -283,7 +283,8 @@ public final class SimBroker implements BrokerWatch {
             SEGMENT_BYTES_PER_SECOND,
             0),
         world.options().secure() ? SimCertificates.CONFIG : SecurityConfig.NONE,
-        List.of());
+        List.of(),
+        world.bucket().config());
   }
 
   /** In runs that roll, each broker is a rack, so that followers serve Kafka's readers. */

@@ -55,6 +55,7 @@ public final class SimCluster {
     Violations violations = new Violations(loop, trace);
     SimNetwork network =
         new SimNetwork(loop, random.split("network"), trace, networkOptions(options));
+    Invariants invariants = new Invariants(violations, options.limits().areTiny(), options.rolls());
     world =
         new SimWorld(
             loop,
@@ -63,8 +64,9 @@ public final class SimCluster {
             options,
             network,
             violations,
-            new Invariants(violations, options.limits().areTiny(), options.rolls()),
-            new TreeMap<>());
+            invariants,
+            new TreeMap<>(),
+            new SimBucket(loop, random.split("bucket"), violations, invariants.segments()));
     SortedMap<Integer, Endpoint> addresses = new TreeMap<>();
     for (int id = 1; id <= options.brokers(); id++) {
       addresses.put(id, Hosts.internal(id));

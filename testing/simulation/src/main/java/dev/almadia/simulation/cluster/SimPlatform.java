@@ -5,6 +5,7 @@ import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
+import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.server.Platform;
 import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
@@ -125,6 +126,11 @@ final class SimPlatform implements Platform {
   @Override
   public ScheduledExecutorService segmentThread() {
     return segmentThread;
+  }
+
+  @Override
+  public ObjectRequests objects() {
+    return ground.world().bucket().requestsOf(ground.process());
   }
 
   @Override

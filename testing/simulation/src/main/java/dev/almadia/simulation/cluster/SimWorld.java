@@ -25,4 +25,5 @@ public record SimWorld(
     SimNetwork network,
     Violations violations,
     Invariants invariants,
-    SortedMap<Integer, PeerContext> peers) {}
+    SortedMap<Integer, PeerContext> peers,
+    SimBucket bucket) {}

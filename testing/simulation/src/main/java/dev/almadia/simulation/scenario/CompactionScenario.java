@@ -38,7 +38,17 @@ final class CompactionScenario {
     return draw(
         scenario,
         seed,
-        losesDisks -> (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks));
+        losesDisks ->
+            (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks, false));
+  }
+
+  /** The same variants with an object store. */
+  static Scenario drawTiered(Scenario scenario, SimRandom seed) {
+    return draw(
+        scenario,
+        seed,
+        losesDisks ->
+            (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks, true));
   }
 
   /** The same variants with Kafka's transactions. */

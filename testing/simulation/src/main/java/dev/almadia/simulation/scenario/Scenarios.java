@@ -209,6 +209,12 @@ public final class Scenarios {
               .withRolls(1)
               .withVariants(CompactionScenario::draw),
           Scenario.of(
+                  "tiering",
+                  "a topic uploads its segments to an object store that stalls and fails, and is restored from it",
+                  MIX)
+              .withRolls(1)
+              .withVariants(CompactionScenario::drawTiered),
+          Scenario.of(
                   "kafka-transactions",
                   "Kafka's transactional producers and readers of committed records share a topic that rolls",
                   MIX)

@@ -49,7 +49,9 @@ public enum Feature {
   /** Idle Raft groups send no heartbeats. */
   SLEEPING_GROUPS("sleeping-groups", 2),
   /** The metadata has checkpoints, and its log is trimmed. */
-  METADATA_CHECKPOINTS("metadata-checkpoints", 2);
+  METADATA_CHECKPOINTS("metadata-checkpoints", 2),
+  /** Segments can be uploaded, and topics restored from them. */
+  OBJECT_STORE("object-store", 2);
 
   private final String apiName;
   private final int level;

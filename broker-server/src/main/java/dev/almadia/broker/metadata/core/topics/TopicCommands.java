@@ -68,6 +68,7 @@ public final class TopicCommands {
                   "config.retention_group",
                   "config.retention_group_max_bytes"),
               TopicCompaction.PATHS,
+              TopicTiering.PATHS,
               List.of("labels"))
           .flatMap(List::stream)
           .toList();
@@ -187,7 +188,9 @@ public final class TopicCommands {
             .setPartitions(topic.getPartitions())
             .setReplicationFactor(assignments.get(0).getBrokerIdsCount())
             .setConfig(
-                TopicConfigs.withDefaults(TopicConfigs.withRecordLimit(topic.getConfig(), image)))
+                TopicConfigs.withDefaults(
+                    TopicConfigs.withRecordLimit(
+                        TopicTiering.ofNewTopic(topic.getConfig()), image)))
             .putAllLabels(topic.getLabelsMap())
             .build();
     return MetadataCommand.newBuilder()
@@ -344,6 +347,7 @@ public final class TopicCommands {
       merged.setRetentionGroupMaxBytes(wanted.getRetentionGroupMaxBytes());
     }
     TopicCompaction.merge(merged, wanted, paths);
+    TopicTiering.merge(merged, wanted, paths);
     return merged.build();
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core.topics;
 
-import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -99,21 +98,10 @@ public final class TopicCompaction {
     }
   }
 
-  /**
-   * Applies an update's settings of compaction. The path {@code config} leaves those alone that are
-   * not set, because released clients do not know them.
-   */
+  /** Applies an update's settings of compaction. */
   static void merge(TopicConfig.Builder merged, TopicConfig wanted, List<String> paths) {
     boolean wasOn = merged.getCompaction() == Compaction.COMPACTION_ON;
-    for (String path : PATHS) {
-      FieldDescriptor field =
-          TopicConfig.getDescriptor().findFieldByName(path.substring(path.indexOf('.') + 1));
-      if (wanted.hasField(field) && (paths.contains(path) || paths.contains("config"))) {
-        merged.setField(field, wanted.getField(field));
-      } else if (paths.contains(path)) {
-        merged.clearField(field);
-      }
-    }
+    TopicConfigs.mergeNewer(merged, wanted, paths, PATHS);
     boolean setsRetention = paths.contains("config") || paths.contains("config.retention_time_ms");
     if (!wasOn
         && merged.getCompaction() == Compaction.COMPACTION_ON

@@ -3,6 +3,7 @@ package dev.almadia.broker.metadata.core.topics;
 
 import static java.util.stream.Collectors.joining;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -14,6 +15,7 @@ import dev.almadia.v1.Durability;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.TopicCompression;
 import dev.almadia.v1.TopicConfig;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -73,6 +75,7 @@ public final class TopicConfigs {
       filled.setCompression(TopicCompression.TOPIC_COMPRESSION_ANY);
     }
     TopicCompaction.fillDefaults(filled);
+    TopicTiering.fillDefaults(filled);
     if (filled.getRetentionTimeMs() == 0) {
       filled.setRetentionTimeMs(RETENTION_TIME_MS_DEFAULT);
     }
@@ -112,11 +115,29 @@ public final class TopicConfigs {
   static Decision<Ok> check(TopicConfig config, MetadataImage image) {
     return check(config)
         .then(ok -> TopicCompaction.checkLevel(config, image))
+        .then(ok -> TopicTiering.checkLevel(config, image))
         .then(
             ok ->
                 config.getMaxBatchBytes() > LEVEL_1_BATCH_BYTES_MAX
                     ? Features.check(Feature.LARGE_BATCHES, image)
                     : Decision.ok());
+  }
+
+  /**
+   * Applies an update to settings that released clients do not know. The path {@code config} leaves
+   * those alone that are not set.
+   */
+  static void mergeNewer(
+      TopicConfig.Builder merged, TopicConfig wanted, List<String> paths, List<String> newer) {
+    for (String path : newer) {
+      FieldDescriptor field =
+          TopicConfig.getDescriptor().findFieldByName(path.substring(path.indexOf('.') + 1));
+      if (wanted.hasField(field) && (paths.contains(path) || paths.contains("config"))) {
+        merged.setField(field, wanted.getField(field));
+      } else if (paths.contains(path)) {
+        merged.clearField(field);
+      }
+    }
   }
 
   /** Whether an acknowledgement of such a topic waits for fsync. */
@@ -178,7 +199,9 @@ public final class TopicConfigs {
               String.valueOf(windowMs),
               "must be 0, or from " + DEDUP_WINDOW_MS_MIN + " to " + DEDUP_WINDOW_MS_MAX));
     }
-    return TopicCompaction.check(config).then(ok -> checkRetention(config));
+    return TopicCompaction.check(config)
+        .then(ok -> TopicTiering.check(config))
+        .then(ok -> checkRetention(config));
   }
 
   private static Decision<Ok> checkRetention(TopicConfig config) {

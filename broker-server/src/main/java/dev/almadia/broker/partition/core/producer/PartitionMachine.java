@@ -16,6 +16,8 @@ import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.KafkaMarker;
 import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.internal.v1.Release;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.NewerVersionException;
@@ -178,9 +180,7 @@ public final class PartitionMachine implements StateMachine {
         staged.trim(control.getReadFrom());
         segments.trim(control.getReadFrom());
       }
-      case SEGMENTS ->
-          segments.change(
-              PartitionCheckpoint.known(control.getSegments()), entry, staged.readFrom());
+      case SEGMENTS -> applyChange(PartitionCheckpoint.known(control.getSegments()), entry);
       case CLOSE -> staged.close(control.getClose());
       case RELEASE -> {
         staged.release(control.getRelease());
@@ -294,5 +294,16 @@ public final class PartitionMachine implements StateMachine {
       recordIds.clearPending();
     }
     views.accept(view);
+  }
+
+  private void applyChange(SegmentChange change, Entry entry) {
+    segments.change(change, entry, staged.readFrom());
+    if (change.hasAdoption()) {
+      growth.restore(
+          change.getAdoption().getSegmentsList().stream()
+              .mapToLong(Segment::getLastAppendMs)
+              .reduce(growth.appliedTimeMs(), Math::max),
+          change.getEndBytes());
+    }
   }
 }

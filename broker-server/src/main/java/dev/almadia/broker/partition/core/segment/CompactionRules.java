@@ -141,7 +141,16 @@ public record CompactionRules(
    * most of a merge, so a record is written again only when its segment doubles.
    */
   public List<Segment> merge(SegmentList list) {
-    int clean = list.numberOf(list.compactedBefore());
+    return merge(list, list.numberOf(list.compactedBefore()), limits, Long.MAX_VALUE);
+  }
+
+  /**
+   * The same among the first segments of any list.
+   *
+   * @param spanMs a merged segment has the appends of at most this time
+   */
+  public static List<Segment> merge(
+      SegmentList list, int clean, SegmentLimits limits, long spanMs) {
     for (int from = 0; from + MERGED_MIN <= clean; from++) {
       long bytes = 0;
       long records = 0;
@@ -151,7 +160,8 @@ public record CompactionRules(
         bytes += segment.getBytes();
         records += segment.getRecords();
         largest = Math.max(largest, segment.getBytes());
-        if (limits.isFull(bytes, records)) {
+        if (limits.isFull(bytes, records)
+            || segment.getLastAppendMs() - list.segments().get(from).getFirstAppendMs() > spanMs) {
           break;
         }
         if (to - from + 1 >= MERGED_MIN && largest <= Math.max(bytes / 2, limits.blockBytes())) {

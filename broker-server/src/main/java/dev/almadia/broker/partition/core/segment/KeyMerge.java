@@ -30,6 +30,12 @@ public final class KeyMerge {
   private long low;
   private long newestPlace = KeyTable.ABSENT;
 
+  /**
+   * The input whose next row is due. It stays if the read of its pages throws, so a step can be
+   * repeated.
+   */
+  private @Nullable Input advancing;
+
   public KeyMerge(List<Input> inputs) {
     this.unopened = inputs.iterator();
   }
@@ -37,8 +43,8 @@ public final class KeyMerge {
   /** Merges about so many bytes of rows, and returns how many it did; 0 when all are done. */
   // hot path
   public int step(int bytesMax) {
-    if (unopened.hasNext()) {
-      advance(unopened.next());
+    if (advancing != null || unopened.hasNext()) {
+      advance(advancing == null ? unopened.next() : advancing);
       return SegmentIndex.ROW_BYTES;
     }
     int bytes = 0;
@@ -58,8 +64,10 @@ public final class KeyMerge {
   }
 
   private void advance(Input input) {
+    advancing = input;
     if (input.rows.next()) {
       heads.add(input);
     }
+    advancing = null;
   }
 }

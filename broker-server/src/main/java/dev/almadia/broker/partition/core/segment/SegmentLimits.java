@@ -33,6 +33,11 @@ public record SegmentLimits(
           128 << 20, 500_000, 64 << 10, 256 << 10, 4 << 20, 256, 300_000, 3_600_000, 30_000, 10_000,
           200_000);
 
+  /** The most segments that one entry of a restore lists; about a megabyte. */
+  public int adoptedMax() {
+    return 16 * mergedMax;
+  }
+
   public boolean isFull(long segmentBytes, long segmentRecords) {
     return segmentBytes >= bytes || segmentRecords >= records;
   }

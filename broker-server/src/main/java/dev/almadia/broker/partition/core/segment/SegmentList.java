@@ -22,19 +22,26 @@ public final class SegmentList {
   private final long[] bytesBefore;
 
   private final long endOffset;
+  private final int uploadedCount;
 
-  SegmentList(SegmentListState state) {
+  public SegmentList(SegmentListState state) {
     this.state = state;
     this.bytesBefore = new long[state.getSegmentsCount() + 1];
     long end = 0;
+    int uploaded = 0;
     for (int number = 0; number < state.getSegmentsCount(); number++) {
       Segment segment = state.getSegments(number);
       Invariant.check(
           number == 0 || segment.getFirstOffset() == end, "no segment at offset {}", end);
+      Invariant.check(
+          !segment.getUploaded() || uploaded++ == number,
+          "an upload has overtaken the segment before offset {}",
+          end);
       end = segment.getEndOffset();
       bytesBefore[number + 1] = bytesBefore[number] + segment.getBytes();
     }
     this.endOffset = end;
+    this.uploadedCount = uploaded;
   }
 
   public SegmentListState state() {
@@ -98,6 +105,41 @@ public final class SegmentList {
         state.getSegmentsCount(), number -> state.getSegments(number).getEndOffset() > offset);
   }
 
+  /** The number of segments in the object store. They are always the first ones. */
+  public int uploadedCount() {
+    return uploadedCount;
+  }
+
+  /** The list up to the last uploaded segment. */
+  public SegmentList uploadedPart() {
+    return uploadedCount == state.getSegmentsCount()
+        ? this
+        : new SegmentList(
+            state.toBuilder()
+                .clearSegments()
+                .addAllSegments(segments().subList(0, uploadedCount))
+                .setEndBytes(startBytes(uploadedCount))
+                .build());
+  }
+
+  /** The size of the uploaded segments, as retention counts it. */
+  public long uploadedBytes() {
+    return bytesBefore[uploadedCount];
+  }
+
+  /** Whether the segment that holds an offset is uploaded. */
+  public boolean isUploaded(long offset) {
+    return numberOf(offset) < uploadedCount;
+  }
+
+  /**
+   * The segment as this list has it, which may have been uploaded since; unchanged if it is not
+   * listed.
+   */
+  public Segment current(Segment segment) {
+    return contains(segment) ? state.getSegments(numberOf(segment.getFirstOffset())) : segment;
+  }
+
   public boolean contains(Segment segment) {
     int number = numberOf(segment.getFirstOffset());
     return number < state.getSegmentsCount()
@@ -129,13 +171,24 @@ public final class SegmentList {
         next.clearSegments().addAllSegments(segments());
       }
     }
+    for (int number = 0; number < numberOf(change.getUploadedBefore()); number++) {
+      if (number >= uploadedCount || !state.getSegments(number).getSource().isEmpty()) {
+        next.setSegments(
+            number, state.getSegments(number).toBuilder().setUploaded(true).clearSource());
+      }
+    }
+    if (change.hasAdoption()) {
+      next.addAllSegments(change.getAdoption().getSegmentsList())
+          .setRestore(change.getAdoption().toBuilder().clearSegments());
+    }
     if (change.getEndBytes() > 0) {
       next.setEndBytes(change.getEndBytes());
     }
     if (change.hasCompaction()) {
       next.setCompaction(change.getCompaction());
     }
-    return new SegmentList(next.build()).from(change.getStartOffset());
+    return new SegmentList(next.build())
+        .from(Math.max(change.getStartOffset(), change.getAdoption().getStartOffset()));
   }
 
   /** Trims the records before an offset, and drops the segments that hold no others. */

@@ -146,7 +146,7 @@ public final class SegmentTable {
         .toList();
   }
 
-  private static boolean isOlder(String name, long term, long version) {
+  static boolean isOlder(String name, long term, long version) {
     String[] parts = name.split("-", -1);
     Long stampTerm = Longs.tryParse(parts[0]);
     Long stampVersion = parts.length < 2 ? null : Longs.tryParse(parts[1]);

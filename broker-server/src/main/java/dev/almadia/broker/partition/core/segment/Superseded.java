@@ -66,19 +66,27 @@ public final class Superseded {
 
   /** Reads the segment's key index, and selects what stays. */
   public Survivors survivors(KeyRows index, long expiredBefore) {
-    LongStream.Builder kept = LongStream.builder();
-    long removedBefore = 0;
-    while (index.next()) {
-      long offset = KeyTable.offsetOf(index.place);
-      if (rows.get(index.number)) {
-        continue;
+    return new Selection().finish(index, expiredBefore);
+  }
+
+  /** Selects what stays. If the read of a page throws, the same call goes on from there. */
+  public final class Selection {
+    private final LongStream.Builder kept = LongStream.builder();
+    private long removedBefore;
+
+    public Survivors finish(KeyRows index, long expiredBefore) {
+      while (index.next()) {
+        long offset = KeyTable.offsetOf(index.place);
+        if (rows.get(index.number)) {
+          continue;
+        }
+        if (KeyTable.isTombstone(index.place) && offset < expiredBefore) {
+          removedBefore = Math.max(removedBefore, offset + 1);
+        } else {
+          kept.add(offset);
+        }
       }
-      if (KeyTable.isTombstone(index.place) && offset < expiredBefore) {
-        removedBefore = Math.max(removedBefore, offset + 1);
-      } else {
-        kept.add(offset);
-      }
+      return new Survivors(kept.build().sorted().toArray(), removedBefore);
     }
-    return new Survivors(kept.build().sorted().toArray(), removedBefore);
   }
 }

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * Bits flip in segments of which all replicas have a copy.
  */
 public final class CompactionWorkload implements Workload {
-  private static final long WAIT_MILLIS_MAX = 60_000;
+
   private static final long RETRY_MILLIS = 100;
 
   private final SimCluster cluster;
@@ -54,8 +54,9 @@ public final class CompactionWorkload implements Workload {
   private final List<TableReader> readers = new ArrayList<>();
   private final Set<String> flipped = new HashSet<>();
   private final TopicConfig config;
+  private final @Nullable Tiers tiers;
 
-  private CompactionWorkload(ClientWorld world, SimCluster cluster) {
+  private CompactionWorkload(ClientWorld world, SimCluster cluster, boolean isTiered) {
     this.cluster = cluster;
     this.world = world;
     this.caller = world.newCaller();
@@ -68,6 +69,7 @@ public final class CompactionWorkload implements Workload {
             .setCompactionDeletesMs(random.pick(List.of(0L, 0L, 2_000L)))
             .setRetentionRecords(random.pick(List.of(-1L, -1L, -1L, 100L)))
             .build();
+    this.tiers = isTiered ? new Tiers(world, cluster, tables) : null;
   }
 
   /**
@@ -76,8 +78,9 @@ public final class CompactionWorkload implements Workload {
    * @param flipsBits false if disks get lost, which could take the only intact copy
    */
   public static @Nullable Workload start(
-      ClientWorld world, @Nullable SimCluster cluster, boolean flipsBits) {
-    CompactionWorkload workload = new CompactionWorkload(world, Objects.requireNonNull(cluster));
+      ClientWorld world, @Nullable SimCluster cluster, boolean flipsBits, boolean isTiered) {
+    CompactionWorkload workload =
+        new CompactionWorkload(world, Objects.requireNonNull(cluster), isTiered);
     workload.create();
     if (!workload.await(
         "a new cluster creates a topic", () -> cluster.image().topic(Table.TOPIC) != null)) {
@@ -97,6 +100,9 @@ public final class CompactionWorkload implements Workload {
     if (random.chance(0.2)) {
       // The operator switches it on later, for segments without a key index.
       topic.getConfigBuilder().clearCompaction();
+    }
+    if (tiers != null) {
+      topic.getConfigBuilder().mergeFrom(tiers.config());
     }
     if (cluster.image().topic(Table.TOPIC) == null) {
       caller.call(
@@ -129,6 +135,9 @@ public final class CompactionWorkload implements Workload {
       // A pass may then overtake a read that has its view already.
       new Pace(caller, 300, () -> random.pick(cluster.brokers()).speed().delayNextRead(2_500))
           .start();
+    }
+    if (tiers != null) {
+      tiers.start();
     }
     if (flipsBits) {
       new Pace(caller, 2_000, () -> flipBit(random.pick(tables))).start();
@@ -250,8 +259,8 @@ public final class CompactionWorkload implements Workload {
             "a compacted topic can be read to its end",
             () -> readers.stream().allMatch(TableReader::isDone))
         && tables.stream()
-            .allMatch(
-                table -> compacts(table, healthy) && repairs(table, healthy) && table.judge());
+            .allMatch(table -> compacts(table, healthy) && repairs(table, healthy) && table.judge())
+        && (tiers == null || tiers.settle());
   }
 
   /** Repeats a call at healthy brokers until its answer is right. */
@@ -269,7 +278,7 @@ public final class CompactionWorkload implements Workload {
             caller.call(
                 method,
                 request,
-                new Caller.Ask(rule, random.pick(healthy), WAIT_MILLIS_MAX / 3, false),
+                new Caller.Ask(rule, random.pick(healthy), Table.WAIT_MILLIS_MAX / 3, false),
                 response -> {
                   isAnswered[0] = isRight.test(response);
                   if (!isAnswered[0]) {
@@ -347,21 +356,18 @@ public final class CompactionWorkload implements Workload {
                     && table.ledger.segments().stream()
                         .allMatch(
                             segment ->
-                                replicas.stream()
-                                    .allMatch(
-                                        id ->
-                                            cluster
-                                                .broker(id)
-                                                .disk()
-                                                .segments()
-                                                .hasIntact(table.groupId, segment))));
+                                segment.getUploaded()
+                                    || replicas.stream()
+                                        .allMatch(
+                                            id ->
+                                                cluster
+                                                    .broker(id)
+                                                    .disk()
+                                                    .segments()
+                                                    .hasIntact(table.groupId, segment))));
   }
 
   private boolean await(String rule, BooleanSupplier holds) {
-    if (cluster.runUntil(WAIT_MILLIS_MAX, holds)) {
-      return true;
-    }
-    world.responseChecks().broken("G11", rule, "not within " + WAIT_MILLIS_MAX + " ms");
-    return false;
+    return Table.await(world, cluster, rule, holds);
   }
 }

@@ -18,6 +18,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Table {
   static final String TOPIC = "table";
+  static final long WAIT_MILLIS_MAX = 60_000;
   private static final long CALL_MILLIS = 3_000;
 
   final int partition;
@@ -54,6 +56,15 @@ final class Table {
 
   static Caller.Ask ask(Caller caller, String method) {
     return new Caller.Ask(method, caller.broker(), CALL_MILLIS, false);
+  }
+
+  /** Runs the cluster until a condition holds. Returns false after a violation. */
+  static boolean await(ClientWorld world, SimCluster cluster, String rule, BooleanSupplier holds) {
+    if (cluster.runUntil(WAIT_MILLIS_MAX, holds)) {
+      return true;
+    }
+    world.responseChecks().broken("G11", rule, "not within " + WAIT_MILLIS_MAX + " ms");
+    return false;
   }
 
   RecordLedger records() {

@@ -106,7 +106,7 @@ final class TableReader {
         this::failed);
   }
 
-  private void fetched(FetchResponse response) {
+  static SortedMap<Long, Record> recordsOf(FetchResponse response) {
     SortedMap<Long, Record> read = new TreeMap<>();
     for (StoredBatch batch : response.getBatchesList()) {
       for (int i = 0; i < batch.getRecordCount(); i++) {
@@ -116,6 +116,10 @@ final class TableReader {
             batch.getRecords().getRecords(i));
       }
     }
+    return read;
+  }
+
+  private void fetched(FetchResponse response) {
     table.check(
         "a read's end covers the records that replaced the removed ones",
         () ->
@@ -127,7 +131,7 @@ final class TableReader {
                     + response.getHighWatermark());
     compactedBefore = Math.min(compactedBefore, response.getCompactedBefore());
     mayHaveMissed |= response.getDeletesRemovedBefore() > Math.max(compactedBefore, nextOffset);
-    take(read, response.getNextOffset(), response.getHighWatermark());
+    take(recordsOf(response), response.getNextOffset(), response.getHighWatermark());
   }
 
   private void fetchKafka() {

@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.backup;
+
+import dev.almadia.broker.cluster.ControlContext;
+import dev.almadia.broker.cluster.ControlParts;
+import dev.almadia.broker.cluster.TopicRestores;
+import dev.almadia.broker.coordinator.GroupCalls;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicCommands;
+import dev.almadia.broker.metadata.core.topics.TopicQueries;
+import dev.almadia.broker.partition.read.PositionLookup;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.LeaderCall;
+import dev.almadia.broker.routing.RetryBudget;
+import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.internal.v1.Catalog;
+import dev.almadia.internal.v1.CatalogGroup;
+import dev.almadia.internal.v1.CatalogTopic;
+import dev.almadia.internal.v1.ChangeAccess;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupSource;
+import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.OffsetResult;
+import dev.almadia.internal.v1.OffsetToCommit;
+import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.internal.v1.ResetGroupOffsets;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.Latest;
+import dev.almadia.v1.Position;
+import dev.almadia.v1.RestoreClusterRequest;
+import dev.almadia.v1.RestoreClusterResponse;
+import dev.almadia.v1.SecurityMode;
+import dev.almadia.v1.TopicServiceGrpc;
+import io.grpc.Context;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Serves RestoreCluster on the metadata leader: access rules first, then topics, and offsets once
+ * the partitions have their records. A repeated call adds what is missing. Any thread; nothing
+ * blocks.
+ */
+public final class ClusterRestore {
+  private static final String FIELD = "cluster_id";
+  private static final long ROUTE_MS = 5_000;
+  private static final long RESTORE_MS = TimeUnit.HOURS.toMillis(1);
+
+  private final ControlParts parts;
+  private final ControlContext context;
+  private final TopicRestores restores;
+  private final GroupCalls groups;
+  private final PositionLookup positions;
+
+  public ClusterRestore(ControlParts parts, GroupCalls groups, PositionLookup positions) {
+    this.parts = parts;
+    this.context = parts.context();
+    this.restores = new TopicRestores(parts);
+    this.groups = groups;
+    this.positions = positions;
+  }
+
+  /** Call it on the thread of the call's handler. */
+  public CompletableFuture<RestoreClusterResponse> start(RestoreClusterRequest request) {
+    CallContext call = CallContext.current();
+    Features.check(Feature.OBJECT_STORE, context.image()).require();
+    if (request.getClusterId().equals(context.image().clusterId())) {
+      return Async.refused(
+          Errors.invalid(
+              FIELD,
+              request.getClusterId(),
+              "is this cluster; restore one of its topics with restore_from"));
+    }
+    return LeaderCall.start(
+        context,
+        call.hop(),
+        call.context(),
+        RetryBudget.of(context, call.deadline(), ROUTE_MS),
+        new LeaderCall.Steps<>() {
+          @Override
+          public Route route() {
+            return parts.router().routeMetadata(call.hop());
+          }
+
+          @Override
+          public CompletableFuture<RestoreClusterResponse> runLocally(Route.Local leader) {
+            return restores
+                .catalog(FIELD, request.getClusterId())
+                .thenCompose(catalog -> new Run(request, catalog, call.context()).run());
+          }
+
+          @Override
+          public CompletableFuture<RestoreClusterResponse> forward(int brokerId) {
+            return parts
+                .forwarder()
+                .unary(
+                    Forwarder.Destination.of(brokerId).onBehalfOf(call.caller()),
+                    TopicServiceGrpc.getRestoreClusterMethod(),
+                    request,
+                    Forwarder.Effect.READ,
+                    call.deadline() == null ? context.deadlineAfter(RESTORE_MS) : call.deadline());
+          }
+        });
+  }
+
+  /** One restore. Its steps run one at a time. */
+  private final class Run {
+    private final RestoreClusterRequest request;
+    private final Catalog catalog;
+    private final Context call;
+    private final List<CatalogTopic> topics;
+    private final List<TopicRestores.Plan> plans = new ArrayList<>();
+
+    /** The restored partitions' ends, by Raft group. */
+    private final Map<Long, Long> ends = new HashMap<>();
+
+    Run(RestoreClusterRequest request, Catalog catalog, Context call) {
+      this.request = request;
+      this.catalog = catalog;
+      this.call = call;
+      this.topics =
+          catalog.getTopicsList().stream().filter(topic -> topic.getDeletedMs() == 0).toList();
+    }
+
+    CompletableFuture<RestoreClusterResponse> run() {
+      return Async.inTurn(context, topics, this::plan)
+          .thenCompose(
+              ok -> request.getValidateOnly() ? CompletableFuture.completedFuture(ok) : carryOut())
+          .thenApply(
+              ok ->
+                  RestoreClusterResponse.newBuilder()
+                      .setCatalogTimeMs(catalog.getTimeMs())
+                      .addAllTopics(plans.stream().map(TopicRestores.Plan::report).toList())
+                      .setGroups(catalog.getGroupsCount())
+                      .setSecurityWasEnforced(
+                          catalog.getAccess().getMode() == SecurityMode.SECURITY_MODE_ENFORCED
+                              && !context.access().isEnforced())
+                      .build());
+    }
+
+    /** Nothing is changed if a topic with records would meet another of its name. */
+    private CompletableFuture<?> plan(CatalogTopic saved) {
+      return restores
+          .plan(CreateTopicRequest.getDefaultInstance(), request.getClusterId(), saved)
+          .thenAccept(
+              plan -> {
+                TopicImage present = context.image().topic(saved.getTopic().getTopic());
+                if (present != null
+                    && plan.source() != null
+                    && !present.config().getRestoredFrom().equals(plan.source())) {
+                  throw new BrokerException(
+                      BrokerError.of(
+                          ErrorReason.ERROR_REASON_TOPIC_EXISTS,
+                          "Topic '"
+                              + present.name()
+                              + "' exists and is not from this restore; delete it, or restore topics one by one under other names",
+                          "topic",
+                          present.name()));
+                }
+                plans.add(plan);
+              });
+    }
+
+    private CompletableFuture<Ok> carryOut() {
+      return restores
+          .checkStore()
+          .thenCompose(ok -> restoreAccess())
+          .thenCompose(ok -> Async.inTurn(context, plans, this::create))
+          .thenCompose(ok -> Async.inTurn(context, topics, this::awaitEnds))
+          .thenCompose(ok -> Async.inTurn(context, catalog.getGroupsList(), this::restoreOffsets));
+    }
+
+    /** A repeated call must not bring back what was revoked since the first one. */
+    private CompletableFuture<Ok> restoreAccess() {
+      MetadataImage image = context.image();
+      ChangeAccess rules = catalog.getAccess().toBuilder().clearMode().build();
+      boolean hasBegun =
+          image.topics().values().stream()
+              .anyMatch(
+                  topic ->
+                      topic
+                          .config()
+                          .getRestoredFrom()
+                          .getClusterId()
+                          .equals(request.getClusterId()));
+      return hasBegun || rules.equals(ChangeAccess.getDefaultInstance())
+          ? CompletableFuture.completedFuture(Ok.OK)
+          : propose(
+              MetadataCommand.newBuilder()
+                  .setTimeMs(context.wallMillis())
+                  .setChangeAccess(rules.toBuilder().setExpectedRevision(image.access().revision()))
+                  .build());
+    }
+
+    private CompletableFuture<Ok> create(TopicRestores.Plan plan) {
+      MetadataImage image = context.image();
+      var limits =
+          new TopicCommands.CreateLimits(parts.facts().maxPartitions(), context::isReachable);
+      return image.topic(plan.report().getTopic()) != null
+          ? CompletableFuture.completedFuture(Ok.OK)
+          : propose(
+              plan.finish(
+                  TopicCommands.create(image, plan.request(), limits, context.wallMillis())
+                      .value()));
+    }
+
+    private CompletableFuture<Ok> propose(MetadataCommand command) {
+      return context.proposeMetadata(command).thenApply(result -> result.outcome().value());
+    }
+
+    /** A partition answers once it is restored. */
+    private CompletableFuture<?> awaitEnds(CatalogTopic saved) {
+      TopicImage topic = TopicQueries.topic(context.image(), saved.getTopic().getTopic()).value();
+      Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
+      return positions
+          .find(
+              topic.partitions().stream()
+                  .map(
+                      one ->
+                          new PositionLookup.Query(new PartitionOfTopic(topic, one), latest, false))
+                  .toList(),
+              call,
+              RESTORE_MS)
+          .thenAccept(
+              found -> {
+                for (int number = 0; number < found.size(); number++) {
+                  if (found.get(number).hasFailure()) {
+                    throw new BrokerException(Statuses.errorOf(found.get(number).getFailure()));
+                  }
+                  ends.put(
+                      topic.partitions().get(number).raftGroupId(),
+                      found.get(number).getHighWatermark());
+                }
+              });
+    }
+
+    /** An offset that a group has committed here stays. */
+    private CompletableFuture<?> restoreOffsets(CatalogGroup saved) {
+      MetadataImage image = context.image();
+      Set<Long> topicIds =
+          topics.stream().map(topic -> topic.getTopic().getTopicId()).collect(Collectors.toSet());
+      return groups
+          .read(saved.getGroup(), null)
+          .thenCompose(
+              read -> {
+                Set<GroupSource> committed =
+                    read.getGroupsList().stream()
+                        .flatMap(group -> group.getPartitionsList().stream())
+                        .filter(PartitionRecord::hasCommittedOffset)
+                        .map(PartitionRecord::getSource)
+                        .collect(Collectors.toSet());
+                ResetGroupOffsets.Builder reset =
+                    ResetGroupOffsets.newBuilder().setMetadataRevision(image.revision());
+                for (OffsetToCommit offset : saved.getOffsetsList()) {
+                  TopicImage topic = image.topic(offset.getSource().getTopic());
+                  int number = offset.getSource().getPartition();
+                  Long end =
+                      topic == null
+                              || number >= topic.partitions().size()
+                              || !topicIds.contains(offset.getSource().getTopicId())
+                          ? null
+                          : ends.get(topic.partitions().get(number).raftGroupId());
+                  GroupSource source =
+                      offset.getSource().toBuilder()
+                          .setTopicId(topic == null ? 0 : topic.topicId())
+                          .build();
+                  if (end != null && !committed.contains(source)) {
+                    reset.addOffsets(
+                        offset.toBuilder()
+                            .setSource(source)
+                            .setOffset(Math.min(end, offset.getOffset())));
+                  }
+                }
+                return reset.getOffsetsCount() == 0
+                    ? CompletableFuture.completedFuture(Ok.OK)
+                    : groups
+                        .change(
+                            GroupCommand.newBuilder()
+                                .setGroup(saved.getGroup())
+                                .setReset(reset)
+                                .build(),
+                            null)
+                        .thenApply(
+                            result -> {
+                              for (OffsetResult one : result.getOffsetsList()) {
+                                if (one.hasFailure()) {
+                                  throw new BrokerException(Statuses.errorOf(one.getFailure()));
+                                }
+                              }
+                              return Ok.OK;
+                            });
+              });
+    }
+  }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.internal.v1.Adoption;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentChange;
+import dev.almadia.v1.TopicConfig;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Decides what a tiered partition rolls, frees and deletes, and what a restore adopts. */
+public final class TieringRules {
+  /** A roll begins at most this long before its records must be uploaded. */
+  private static final long UPLOAD_MS = 30_000;
+
+  private TieringRules() {}
+
+  /** Whether the log is due for a roll because of its first batch's age. */
+  public static boolean isRollDue(TopicConfig config, LoggedBatch first, long nowMs) {
+    long lagMs = config.getTieringLagMs();
+    return nowMs - first.appendTimeMs() >= lagMs - Math.min(UPLOAD_MS, lagMs / 2);
+  }
+
+  /**
+   * Selects the files that a replica no longer keeps.
+   *
+   * @param held its uploaded segments, by offset
+   */
+  public static List<Segment> evicted(
+      TopicConfig config, List<Segment> held, long nowMs, boolean isDiskLow) {
+    boolean isOn = TopicTiering.isOn(config);
+    long timeMs =
+        isOn && config.getLocalRetentionTimeMs() > 0
+            ? config.getLocalRetentionTimeMs()
+            : Long.MAX_VALUE;
+    long bytesMax =
+        isOn && config.getLocalRetentionBytes() > 0
+            ? config.getLocalRetentionBytes()
+            : Long.MAX_VALUE;
+    long bytes =
+        bytesMax == Long.MAX_VALUE ? 0 : held.stream().mapToLong(Segment::getFileBytes).sum();
+    int count = 0;
+    while (count < held.size()
+        && (bytes > bytesMax
+            || nowMs - held.get(count).getLastAppendMs() >= timeMs
+            || (isDiskLow && count == 0))) {
+      bytes -= held.get(count++).getFileBytes();
+    }
+    return held.subList(0, count);
+  }
+
+  /**
+   * Selects the objects that neither a manifest nor any later list names. A segment can be listed
+   * only in the term and for the version of its stamp.
+   *
+   * @param names in the partition's folder
+   * @param own the leader's list, which is spared too: an unsafe recovery may have set it back
+   */
+  public static List<String> garbage(List<String> names, SegmentList manifest, SegmentList own) {
+    Set<String> needed =
+        Stream.of(manifest, own)
+            .flatMap(list -> list.segments().stream())
+            .map(segment -> segment.getName() + ObjectKeys.SEGMENT)
+            .collect(Collectors.toSet());
+    return names.stream()
+        .filter(name -> name.endsWith(ObjectKeys.SEGMENT) && !needed.contains(name))
+        .filter(name -> SegmentTable.isOlder(name, manifest.state().getTerm(), manifest.version()))
+        .toList();
+  }
+
+  /**
+   * Whether a manifest has changes that a leader's applied list lacks, so that another history has
+   * written it.
+   */
+  public static boolean isAhead(String manifestName, SegmentList own) {
+    long[] numbers = ObjectKeys.numbersOf(manifestName);
+    return numbers[0] > own.version()
+        || (numbers[0] == own.version() && numbers[numbers.length - 1] != own.state().getTerm());
+  }
+
+  /** The end of what a manifest restores. */
+  public static long restoredEnd(SegmentList manifest) {
+    return manifest.uploadedCount() > 0
+        ? manifest.segments().get(manifest.uploadedCount() - 1).getEndOffset()
+        : firstOffset(manifest);
+  }
+
+  private static long firstOffset(SegmentList list) {
+    return Math.max(
+        list.state().getStartOffset(),
+        list.isEmpty() ? 0 : list.segments().get(0).getFirstOffset());
+  }
+
+  /** A partition's list in the object store. The key is empty if it has none. */
+  public record Manifest(ObjectKeys keys, long raftGroupId, String key, SegmentList list) {}
+
+  /** The next step of a restore. Each segment gets a name with this list's stamp. */
+  public static SegmentChange.Builder adoption(
+      SegmentList own, long term, Manifest manifest, int segmentsMax) {
+    SegmentList whole = manifest.list();
+    int from =
+        Math.min(whole.uploadedCount(), whole.numberOf(own.state().getRestore().getEndOffset()));
+    int to = Math.min(whole.uploadedCount(), from + segmentsMax);
+    boolean isLast = to == whole.uploadedCount();
+    long endOffset = isLast ? restoredEnd(whole) : whole.segments().get(to - 1).getEndOffset();
+    Adoption.Builder step =
+        Adoption.newBuilder()
+            .setManifest(manifest.key())
+            .setStartOffset(firstOffset(whole))
+            .setEndOffset(endOffset)
+            .setLast(isLast);
+    for (Segment segment : whole.segments().subList(from, to)) {
+      step.addSegments(
+          segment.toBuilder()
+              .setName(own.newName(term, step.getSegmentsCount()))
+              .setSource(manifest.keys().objectOf(manifest.raftGroupId(), segment)));
+    }
+    return SegmentChange.newBuilder()
+        .setAdoption(step)
+        .setEndBytes(own.state().getEndBytes() + whole.startBytes(to) - whole.startBytes(from))
+        .setCompaction(whole.until(endOffset, 0).compaction());
+  }
+}

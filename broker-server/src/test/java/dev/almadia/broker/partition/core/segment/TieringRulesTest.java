@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentListState;
+import dev.almadia.v1.Tiering;
+import dev.almadia.v1.TopicConfig;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class TieringRulesTest {
+  private static SegmentList list(long term, long version, String... names) {
+    SegmentListState.Builder state =
+        SegmentListState.newBuilder().setTerm(term).setVersion(version);
+    for (String name : names) {
+      state.addSegments(segment(name, state.getSegmentsCount()));
+    }
+    return new SegmentList(state.build());
+  }
+
+  private static Segment segment(String name, int number) {
+    return Segment.newBuilder()
+        .setName(name)
+        .setFirstOffset(10L * number)
+        .setEndOffset(10L * number + 10)
+        .setFileBytes(100)
+        .setLastAppendMs(1_000L * number)
+        .setUploaded(true)
+        .build();
+  }
+
+  @Test
+  void theSweepSparesWhatAnyLaterListCouldName() {
+    List<String> names =
+        Stream.of("1-0-a", "1-1-b", "1-2-c", "2-2-d", "2-3-e", "3-3-f")
+            .map(name -> name + ".segment")
+            .toList();
+    assertThat(TieringRules.garbage(names, list(2, 3, "1-1-b"), list(2, 3, "1-2-c")))
+        .containsExactly("1-0-a.segment", "2-2-d.segment");
+  }
+
+  @Test
+  void theStricterLocalLimitCountsAndALowDiskFreesOneFile() {
+    List<Segment> held = list(1, 3, "1-0-a", "1-1-b", "1-2-c").segments();
+    TopicConfig.Builder config =
+        TopicConfig.newBuilder()
+            .setTiering(Tiering.TIERING_ON)
+            .setLocalRetentionTimeMs(5_000)
+            .setLocalRetentionBytes(-1);
+    assertThat(TieringRules.evicted(config.build(), held, 4_999, false)).isEmpty();
+    assertThat(TieringRules.evicted(config.build(), held, 4_999, true))
+        .isEqualTo(held.subList(0, 1));
+    assertThat(TieringRules.evicted(config.build(), held, 6_000, false))
+        .isEqualTo(held.subList(0, 2));
+    assertThat(TieringRules.evicted(config.setLocalRetentionBytes(199).build(), held, 0, false))
+        .isEqualTo(held.subList(0, 2));
+  }
+
+  @Test
+  void aManifestOfAnotherHistoryIsAhead() {
+    SegmentList own = list(2, 5);
+    assertThat(TieringRules.isAhead(ObjectKeys.manifestName(own), own)).isFalse();
+    assertThat(TieringRules.isAhead(ObjectKeys.manifestName(list(1, 4)), own)).isFalse();
+    assertThat(TieringRules.isAhead(ObjectKeys.manifestName(list(2, 6)), own)).isTrue();
+    assertThat(TieringRules.isAhead(ObjectKeys.manifestName(list(3, 5)), own)).isTrue();
+  }
+}

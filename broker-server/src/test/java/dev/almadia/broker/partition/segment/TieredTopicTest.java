@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.segment;
+
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.server.BrokerClusterTest;
+import dev.almadia.broker.server.TestCluster;
+import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.v1.ClusterServiceGrpc;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.DeleteTopicRequest;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.GetClusterHealthRequest;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.Tiering;
+import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicServiceGrpc;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real brokers whose object store is a directory. */
+class TieredTopicTest {
+  private static final String TOPIC = "orders";
+
+  @TempDir Path folder;
+  private TestCluster cluster;
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private TopicServiceGrpc.TopicServiceBlockingStub topics() {
+    return TopicServiceGrpc.newBlockingStub(cluster.channel(1)).withDeadlineAfter(HANG);
+  }
+
+  private void create() {
+    Topic.Builder topic = Topic.newBuilder().setTopic(TOPIC).setPartitions(1);
+    topic
+        .getConfigBuilder()
+        .setTiering(Tiering.TIERING_ON)
+        .setTieringLagMs(1_000)
+        .setLocalRetentionTimeMs(1);
+    var unused = topics().createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
+  }
+
+  private void startWithOneUploadedRecord() throws Exception {
+    cluster =
+        new TestCluster(folder, 1)
+            .with("object-store", "file:" + folder.resolve("store"))
+            .with("object-keep-ms", "1000")
+            .startAll();
+    create();
+    cluster.awaitSettled();
+    write("first");
+    await()
+        .until(
+            () -> BrokerClusterTest.partition(cluster.channel(1), TOPIC, 0),
+            partition ->
+                partition.getUploadedBytes() > 0 && partition.getUploadedLocalBytes() == 0);
+  }
+
+  private long write(String value) {
+    ProduceRequest.Builder request = ProduceRequest.newBuilder().setTopic(TOPIC);
+    request
+        .getBatchBuilder()
+        .getRecordsBuilder()
+        .addRecordsBuilder()
+        .setValue(ByteString.copyFromUtf8(value));
+    return ProducerServiceGrpc.newBlockingStub(cluster.channel(1))
+        .withDeadlineAfter(HANG)
+        .produce(request.build())
+        .getResults(0)
+        .getFirstOffset();
+  }
+
+  private String read() {
+    return BrokerClusterTest.fetch(cluster.channel(1), TOPIC, 0).toString();
+  }
+
+  private static BrokerError refusalOf(Runnable call) {
+    return Statuses.errorOf(catchThrowableOfType(StatusRuntimeException.class, call::run));
+  }
+
+  @Test
+  void brokersWithDifferentStoresRefuseTiering() throws Exception {
+    cluster = new TestCluster(folder, 3).startAll();
+    cluster.awaitSettled();
+    assertThat(refusalOf(this::create).message())
+        .contains("all brokers need the same object-store");
+  }
+
+  @Test
+  void anAbsentStoreIsNeitherATrimNorALossAndWritesGoOn() throws Exception {
+    startWithOneUploadedRecord();
+    cluster.stop(1);
+    Files.move(folder.resolve("store"), folder.resolve("away"));
+    cluster.start(1);
+    cluster.awaitSettled();
+    assertThat(refusalOf(this::read).reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_OBJECT_STORE_UNAVAILABLE);
+    assertThat(write("second")).isEqualTo(1);
+    Files.move(folder.resolve("away"), folder.resolve("store"));
+    await().ignoreExceptions().until(() -> read().contains("first"));
+  }
+
+  @Test
+  void aDeletedObjectIsCorruptionWithAFinding() throws Exception {
+    startWithOneUploadedRecord();
+    // A running broker may have the object in its cache.
+    cluster.stop(1);
+    Files.delete(objects(".segment").get(0));
+    cluster.start(1);
+    cluster.awaitSettled();
+    assertThat(refusalOf(this::read).reason()).isEqualTo(ErrorReason.ERROR_REASON_DATA_CORRUPTION);
+    await()
+        .until(
+            () ->
+                ClusterServiceGrpc.newBlockingStub(cluster.channel(1))
+                    .withDeadlineAfter(HANG)
+                    .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
+                    .toString()
+                    .contains("OBJECT_LOST"));
+  }
+
+  private List<Path> objects(String suffix) throws IOException {
+    try (Stream<Path> files = Files.walk(folder.resolve("store"))) {
+      return files.filter(file -> file.toString().endsWith(suffix)).toList();
+    }
+  }
+
+  @Test
+  void aDeletedTopicComesBackAndGoesOnAtItsEnd() throws Exception {
+    startWithOneUploadedRecord();
+    CreateTopicRequest.Builder restore =
+        CreateTopicRequest.newBuilder()
+            .setRestoreFrom(TOPIC)
+            .setTopic(Topic.newBuilder().setTopic("copy"))
+            .setValidateOnly(true);
+    await()
+        .ignoreExceptions()
+        .until(() -> topics().createTopic(restore.build()).getRestored().getRecords() == 1);
+    var unused = topics().deleteTopic(DeleteTopicRequest.newBuilder().setTopic(TOPIC).build());
+    restore.setValidateOnly(false).getTopicBuilder().setTopic(TOPIC);
+    assertThat(topics().createTopic(restore.build()).getTopic().getPartitions()).isEqualTo(1);
+    await().ignoreExceptions().until(() -> read().contains("first"));
+    assertThat(write("second")).isEqualTo(1);
+    cluster.stop(1);
+    cluster.start(1);
+    await().ignoreExceptions().until(() -> read().contains("first"));
+    assertThat(write("third")).isEqualTo(2);
+  }
+}
