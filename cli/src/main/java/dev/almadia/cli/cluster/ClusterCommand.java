@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 /** The {@code cluster} commands. */
 @Command(
     name = "cluster",
-    description = "Describe, check, watch, balance and upgrade the cluster.",
+    description = "Describe, check, watch, balance, restore and upgrade the cluster.",
     footer = {
       "  almadia cluster info",
       "  almadia cluster health --wait --timeout 60s",
@@ -41,6 +41,7 @@ import picocli.CommandLine.Option;
       ClusterWatchCommand.class,
       ClusterHistoryCommand.class,
       ClusterBalanceCommand.class,
+      ClusterRestoreCommand.class,
       ClusterUpgradeCommand.class
     })
 @SuppressWarnings("unused") // Read by picocli.

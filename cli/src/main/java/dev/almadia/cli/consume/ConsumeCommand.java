@@ -101,6 +101,8 @@ public final class ConsumeCommand extends ClientCommand {
 
   @Mixin private FetchOptions choices;
 
+  @Mixin private BucketReader store;
+
   @Option(names = "--meta", description = "Show progress per partition on standard error")
   private boolean meta;
 
@@ -124,8 +126,30 @@ public final class ConsumeCommand extends ClientCommand {
     }
     ExitHook lineEnd = console.endsByInterrupt();
     try (lineEnd) {
+      if (store.location != null) {
+        return readStore();
+      }
+      store.checkUnused();
       return reading.group == null ? readRange() : readAsMember();
     }
+  }
+
+  private int readStore() {
+    if (reading.group != null || follow || topics.size() > 1) {
+      throw CliException.usage(
+          "--from-store reads what one topic has uploaded so far; leave out -g and --follow");
+    }
+    reading.checkUnused();
+    OffsetRange wanted = OffsetRange.parse(range == null ? "start" : range, Instant.now());
+    if (isOfWholeTopic(wanted)) {
+      throw CliException.usage(
+          "--from-store counts the last records in each partition; leave out -n, or name one with -p");
+    }
+    store.run(topics.get(0), wanted, partitions, choices.toOptions().filter(), new Lines());
+    if (meta) {
+      console.say(Units.records(written));
+    }
+    return ExitCode.OK;
   }
 
   private int readAsMember() {

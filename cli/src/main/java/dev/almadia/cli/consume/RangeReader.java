@@ -2,8 +2,10 @@
 package dev.almadia.cli.consume;
 
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Stretch;
@@ -37,6 +39,7 @@ final class RangeReader {
   private long firstLaterNanos;
 
   private boolean isLaterExplained;
+  private boolean isStoreExplained;
 
   /** Null while the end of what is read is known. */
   private @Nullable IdleHint waiting;
@@ -113,6 +116,16 @@ final class RangeReader {
     }
   }
 
+  /** The subscription tries again for two minutes, which would look like a hang. */
+  private void explainStore(@Nullable AlmadiaException failure) {
+    if (!isStoreExplained
+        && failure != null
+        && failure.reason().equals("OBJECT_STORE_UNAVAILABLE")) {
+      isStoreExplained = true;
+      sink.say("trying again: " + Errors.oneLine(String.valueOf(failure.getMessage())));
+    }
+  }
+
   private RangeResolver lookup() {
     return new RangeResolver(client.admin(), request.topic(), request.partitions());
   }
@@ -176,6 +189,7 @@ final class RangeReader {
       Set<Integer> warned = new HashSet<>();
       while (!subscription.isDone() && sink.wantsMore()) {
         Subscription.Chunk chunk = subscription.poll(POLL);
+        explainStore(subscription.lastFailure());
         if (chunk != null) {
           take(chunk, each);
           if (subscription.mayHaveMissedDeletes(chunk.partition())

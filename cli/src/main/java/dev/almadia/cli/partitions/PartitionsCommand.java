@@ -24,6 +24,7 @@ import dev.almadia.v1.Partition;
 import dev.almadia.v1.ReplicaDigest;
 import dev.almadia.v1.ReplicaState;
 import dev.almadia.v1.TopicPartition;
+import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -210,6 +211,12 @@ public final class PartitionsCommand {
   static final class Verify extends AdminCommand {
     private static final Duration TIMEOUT_DEFAULT = Duration.ofMinutes(5);
 
+    @Option(
+        names = "--store",
+        description =
+            "Also read the uploaded segments from the object store (default: check their sizes)")
+    private boolean readsObjects;
+
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
@@ -230,7 +237,13 @@ public final class PartitionsCommand {
       List<String> bad = new ArrayList<>();
       for (int partition : wanted) {
         VerifyPartitionResponse answer =
-            admin.verifyPartition(topic, partition, global.timeoutOr(TIMEOUT_DEFAULT));
+            admin.verifyPartition(
+                VerifyPartitionRequest.newBuilder()
+                    .setTopic(topic)
+                    .setPartition(partition)
+                    .setReadsObjects(readsObjects)
+                    .build(),
+                global.timeoutOr(TIMEOUT_DEFAULT));
         String note = note(answer);
         table.row(
             partition,

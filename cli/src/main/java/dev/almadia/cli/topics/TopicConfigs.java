@@ -8,6 +8,7 @@ import dev.almadia.codec.text.Suggestions;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.Compaction;
 import dev.almadia.v1.Durability;
+import dev.almadia.v1.Tiering;
 import dev.almadia.v1.TopicCompression;
 import dev.almadia.v1.TopicConfig;
 import java.time.Duration;
@@ -33,10 +34,21 @@ public final class TopicConfigs {
   static final String COMPACTION_MIN_AGE = "compaction.min.age";
   static final String COMPACTION_MAX_AGE = "compaction.max.age";
   static final String COMPACTION_DELETES = "compaction.deletes";
+  static final String TIERING = "tiering";
+  static final String TIERING_LAG = "tiering.lag";
+  static final String LOCAL_TIME = "local.retention.time";
+  static final String LOCAL_BYTES = "local.retention.bytes";
 
   private static final List<String> TIMES =
       List.of(
-          DEDUP_WINDOW, RETENTION_TIME, COMPACTION_MIN_AGE, COMPACTION_MAX_AGE, COMPACTION_DELETES);
+          DEDUP_WINDOW,
+          RETENTION_TIME,
+          COMPACTION_MIN_AGE,
+          COMPACTION_MAX_AGE,
+          COMPACTION_DELETES,
+          TIERING_LAG,
+          LOCAL_TIME);
+
   public static final List<String> KEYS =
       List.of(
           DURABILITY,
@@ -51,7 +63,11 @@ public final class TopicConfigs {
           COMPACTION,
           COMPACTION_MIN_AGE,
           COMPACTION_MAX_AGE,
-          COMPACTION_DELETES);
+          COMPACTION_DELETES,
+          TIERING,
+          TIERING_LAG,
+          LOCAL_TIME,
+          LOCAL_BYTES);
 
   /** The help text of {@code --config}. */
   public static final String HELP =
@@ -71,7 +87,12 @@ public final class TopicConfigs {
           + "compaction=on|off%n"
           + "compaction.min.age=TIME (default 1h)%n"
           + "compaction.max.age=TIME (default 7d)%n"
-          + "compaction.deletes=TIME (default 1d)";
+          + "compaction.deletes=TIME (default 1d)%n"
+          + "upload older records to the object store:%n"
+          + "tiering=on|off%n"
+          + "tiering.lag=TIME (default 10m)%n"
+          + "local.retention.time=TIME|forever (1d)%n"
+          + "local.retention.bytes=SIZE|unlimited";
 
   private static final String OFF = "off";
   private static final String FOREVER = "forever";
@@ -130,8 +151,17 @@ public final class TopicConfigs {
       case RETENTION_GROUP -> config.setRetentionGroup(value.equals(NONE) ? "" : value);
       case RETENTION_GROUP_MAX_BYTES ->
           config.setRetentionGroupMaxBytes(limit(key, value, UNLIMITED, Units::size));
-      case COMPACTION -> config.setCompaction(compaction(value));
-      case COMPACTION_MIN_AGE, COMPACTION_MAX_AGE, COMPACTION_DELETES -> setAge(config, key, value);
+      case COMPACTION ->
+          config.setCompaction(
+              isOn(key, value) ? Compaction.COMPACTION_ON : Compaction.COMPACTION_OFF);
+      case TIERING ->
+          config.setTiering(isOn(key, value) ? Tiering.TIERING_ON : Tiering.TIERING_OFF);
+      case LOCAL_TIME ->
+          config.setLocalRetentionTimeMs(
+              limit(key, value, FOREVER, text -> Units.time(text).toMillis()));
+      case LOCAL_BYTES -> config.setLocalRetentionBytes(limit(key, value, UNLIMITED, Units::size));
+      case COMPACTION_MIN_AGE, COMPACTION_MAX_AGE, COMPACTION_DELETES, TIERING_LAG ->
+          setAge(config, key, value);
       default ->
           throw CliException.usage("no setting '" + key + "'; " + Suggestions.nearOrAll(key, KEYS));
     }
@@ -139,7 +169,7 @@ public final class TopicConfigs {
 
   /** Whether a setting has the same value in both. */
   public static boolean isSame(String key, TopicConfig one, TopicConfig other) {
-    if (key.startsWith(COMPACTION)) {
+    if (key.startsWith(COMPACTION) || key.equals(TIERING)) {
       return value(one, key).equals(value(other, key));
     }
     return one.getField(descriptor(key)).equals(other.getField(descriptor(key)));
@@ -164,15 +194,18 @@ public final class TopicConfigs {
         ? limit((Long) config.getField(descriptor(key)), UNLIMITED, Units::exactSize)
         : show(config)
             .getOrDefault(
-                key, key.equals(COMPACTION) ? OFF : key.startsWith(COMPACTION) ? DEFAULT : NONE);
+                key,
+                key.equals(COMPACTION) || key.equals(TIERING)
+                    ? OFF
+                    : TIMES.contains(key) ? DEFAULT : NONE);
   }
 
-  private static Compaction compaction(String value) {
+  private static boolean isOn(String key, String value) {
     return switch (value.toLowerCase(Locale.ROOT)) {
       // YAML tools rewrite on and off as true and false.
-      case "on", "true" -> Compaction.COMPACTION_ON;
-      case OFF, "false" -> Compaction.COMPACTION_OFF;
-      default -> throw CliException.usage("compaction is 'on' or 'off', not '" + value + "'");
+      case "on", "true" -> true;
+      case OFF, "false" -> false;
+      default -> throw CliException.usage(key + " is 'on' or 'off', not '" + value + "'");
     };
   }
 
@@ -183,7 +216,7 @@ public final class TopicConfigs {
     }
     try {
       long ageMs = value.equals("0") ? 0 : Units.time(value).toMillis();
-      if (ageMs == 0 && key.equals(COMPACTION_MAX_AGE)) {
+      if (ageMs == 0 && (key.equals(COMPACTION_MAX_AGE) || key.equals(TIERING_LAG))) {
         throw new IllegalArgumentException("must be at least 1s");
       }
       config.setField(descriptor(key), ageMs);
@@ -298,7 +331,18 @@ public final class TopicConfigs {
     if (isCompacted(config)) {
       settings.put(COMPACTION, "on");
     }
-    for (String key : List.of(COMPACTION_MIN_AGE, COMPACTION_MAX_AGE, COMPACTION_DELETES)) {
+    if (config.getTiering() != Tiering.TIERING_UNSPECIFIED) {
+      settings.put(TIERING, config.getTiering() == Tiering.TIERING_ON ? "on" : OFF);
+    }
+    if (config.getLocalRetentionTimeMs() != 0) {
+      settings.put(
+          LOCAL_TIME, limit(config.getLocalRetentionTimeMs(), FOREVER, TopicConfigs::window));
+    }
+    if (config.getLocalRetentionBytes() != 0) {
+      settings.put(LOCAL_BYTES, limit(config.getLocalRetentionBytes(), UNLIMITED, String::valueOf));
+    }
+    for (String key :
+        List.of(COMPACTION_MIN_AGE, COMPACTION_MAX_AGE, COMPACTION_DELETES, TIERING_LAG)) {
       if (config.hasField(descriptor(key))) {
         long ageMs = (Long) config.getField(descriptor(key));
         settings.put(key, ageMs == 0 ? "0s" : window(ageMs));

@@ -15,6 +15,7 @@ import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.ListTopicsResponse;
 import dev.almadia.v1.Partition;
@@ -28,8 +29,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** The {@code topics} commands. */
 @Command(
@@ -130,6 +133,15 @@ public final class TopicsCommand {
         description = "Number of partitions (default 1)")
     private int partitions = 1;
 
+    @Spec private CommandSpec spec;
+
+    @Option(
+        names = "--restore-from",
+        paramLabel = "SOURCE",
+        description =
+            "Start with the uploaded records, partitions and settings of a topic, even a deleted one: NAME, NAME@TOPIC_ID or CLUSTER_ID/NAME")
+    private @Nullable String source;
+
     @Option(
         names = {"-r", "--replication-factor"},
         paramLabel = "N",
@@ -157,13 +169,20 @@ public final class TopicsCommand {
               .setTopic(
                   Topic.newBuilder()
                       .setTopic(topic)
-                      .setPartitions(partitions)
+                      .setPartitions(
+                          source == null
+                                  || spec.commandLine().getParseResult().hasMatchedOption("-p")
+                              ? partitions
+                              : 0)
                       .setReplicationFactor(replicationFactor)
                       .setConfig(TopicConfigs.parse(config))
                       .putAllLabels(labels))
               .setValidateOnly(validateOnly)
               .build();
       try (AlmadiaClient client = global.connect()) {
+        if (source != null) {
+          return restore(client.admin(), request.toBuilder().setRestoreFrom(source).build());
+        }
         Topic created = client.admin().createTopic(request);
         output().one(created, table(List.of(created)));
       }
@@ -172,6 +191,25 @@ public final class TopicsCommand {
               ? "valid; nothing was created"
               : "created; next: echo hello | almadia produce " + topic);
       return ExitCode.OK;
+    }
+
+    private int restore(Admin admin, CreateTopicRequest request) {
+      if (request.getRestoreFrom().isEmpty()) {
+        throw CliException.usage("--restore-from needs the name of a topic");
+      }
+      CreateTopicResponse response;
+      try {
+        response = admin.restoreTopic(request);
+      } catch (IllegalStateException e) {
+        throw new CliException(
+            ExitCode.PRECONDITION, e.getMessage() + "; see 'almadia cluster upgrade'");
+      }
+      output().one(response, RestoredTopics.table(List.of(response.getRestored())));
+      console.say(
+          validateOnly
+              ? "valid; nothing was created"
+              : "created; next: almadia consume " + topic + " --offset start --until-end");
+      return RestoredTopics.exitCode(List.of(response.getRestored()), console);
     }
   }
 
@@ -192,7 +230,7 @@ public final class TopicsCommand {
               .row("partitions", found.getPartitions())
               .row("replication factor", found.getReplicationFactor());
       if (global.format() == GlobalOptions.Format.table) {
-        table.row("size", size(admin.listPartitions(topic)));
+        describeSize(admin.listPartitions(topic), table);
       }
       TopicConfigs.show(found.getConfig()).forEach(table::row);
       new TreeMap<>(found.getLabelsMap()).forEach((key, value) -> table.row("label " + key, value));
@@ -205,16 +243,27 @@ public final class TopicsCommand {
     }
 
     /** Counts one replica of each partition. */
-    private static String size(List<Partition> partitions) {
+    private static void describeSize(List<Partition> partitions, Table table) {
       long bytes = partitions.stream().mapToLong(Partition::getLogBytes).sum();
       long records =
           partitions.stream().mapToLong(p -> p.getHighWatermark() - p.getLogStartOffset()).sum();
       boolean hasGaps = partitions.stream().anyMatch(p -> p.getCompactedBefore() > 0);
-      return (hasGaps ? "up to " : "")
-          + Units.records(records)
-          + ", "
-          + Units.bytes(bytes)
-          + " on each replica";
+      long uploaded = partitions.stream().mapToLong(Partition::getUploadedBytes).sum();
+      long local =
+          Math.max(0, bytes - uploaded)
+              + partitions.stream().mapToLong(Partition::getUploadedLocalBytes).sum();
+      table.row(
+          "size",
+          (hasGaps ? "up to " : "")
+              + Units.records(records)
+              + ", "
+              + Units.bytes(bytes)
+              + (uploaded == 0 ? " on each replica" : ""));
+      if (uploaded > 0) {
+        table
+            .row("in the object store", Units.bytes(uploaded))
+            .row("on the leaders' disks", Units.bytes(local));
+      }
     }
   }
 

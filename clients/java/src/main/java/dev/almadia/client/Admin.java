@@ -11,6 +11,7 @@ import dev.almadia.v1.CompactPartitionRequest;
 import dev.almadia.v1.CompactPartitionResponse;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.DecommissionBrokerRequest;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.DrainBrokerRequest;
@@ -51,6 +52,8 @@ import dev.almadia.v1.RebalanceRequest;
 import dev.almadia.v1.RecommissionBrokerRequest;
 import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolvedOffset;
+import dev.almadia.v1.RestoreClusterRequest;
+import dev.almadia.v1.RestoreClusterResponse;
 import dev.almadia.v1.SetBalancingRequest;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
@@ -114,6 +117,26 @@ public final class Admin {
   /** Creates a topic, or with {@code validate_only} only checks. */
   public Topic createTopic(CreateTopicRequest request) {
     return calls.write(TopicServiceGrpc.getCreateTopicMethod(), request, timeout).getTopic();
+  }
+
+  /**
+   * Creates a topic from the object store, as {@code restore_from} says. Brokers before 0.3.0 would
+   * create an empty one, so they are not asked.
+   */
+  public CreateTopicResponse restoreTopic(CreateTopicRequest request) {
+    if (!serverInfo().getFeaturesList().contains("object-store")) {
+      throw new IllegalStateException(
+          "a restore needs brokers of version 0.3.0 and a finished upgrade");
+    }
+    return calls.write(TopicServiceGrpc.getCreateTopicMethod(), request, timeout);
+  }
+
+  /**
+   * Restores another cluster from the object store, and waits for the end. A repeated call adds
+   * what is missing.
+   */
+  public RestoreClusterResponse restoreCluster(RestoreClusterRequest request, Duration deadline) {
+    return calls.read(TopicServiceGrpc.getRestoreClusterMethod(), request, deadline, deadline);
   }
 
   /** Describes a topic. */
@@ -227,8 +250,14 @@ public final class Admin {
 
   /** Compares the replicas of a partition. Reads the whole partition, so give it time. */
   public VerifyPartitionResponse verifyPartition(String topic, int partition, Duration deadline) {
-    VerifyPartitionRequest request =
-        VerifyPartitionRequest.newBuilder().setTopic(topic).setPartition(partition).build();
+    return verifyPartition(
+        VerifyPartitionRequest.newBuilder().setTopic(topic).setPartition(partition).build(),
+        deadline);
+  }
+
+  /** The same with all options. */
+  public VerifyPartitionResponse verifyPartition(
+      VerifyPartitionRequest request, Duration deadline) {
     return calls.read(TopicServiceGrpc.getVerifyPartitionMethod(), request, deadline, deadline);
   }
 

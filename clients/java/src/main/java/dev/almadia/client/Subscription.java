@@ -78,6 +78,7 @@ public final class Subscription implements AutoCloseable {
   private final BrokerConnections brokers;
   private final LinkedBlockingQueue<SubscribeStream.Event> queue = new LinkedBlockingQueue<>();
   private final Set<SubscribeStream> streams = ConcurrentHashMap.newKeySet();
+  private @Nullable AlmadiaException lastFailure;
   private final Set<Integer> missedDeletes = new HashSet<>();
   private int partitionsPerStream;
   private final int progressMs;
@@ -522,6 +523,7 @@ public final class Subscription implements AutoCloseable {
   /** Tries again after a pause, unless that is in vain. */
   private void failed(SubscribeStream from, AlmadiaException failure) {
     end(from);
+    lastFailure = failure;
     if (from.isDirect()) {
       context.leaders().avoid(from.target());
       brokers.failed(from.target());
@@ -567,5 +569,10 @@ public final class Subscription implements AutoCloseable {
     List<SubscribedPartition> fitting =
         all.stream().filter(each -> named.equals(String.valueOf(each.number()))).toList();
     return fitting.isEmpty() ? all : fitting;
+  }
+
+  /** The newest failure of a stream, also one that is being retried; null if there was none. */
+  public @Nullable AlmadiaException lastFailure() {
+    return lastFailure;
   }
 }
