@@ -62,6 +62,18 @@ jwt:
   # A Secret whose ca.crt is the CA of the issuer's https certificate. Default: Java's CAs.
   caSecret: ""
 
+# The bucket for topics with tiering (docs/tiering.md).
+objectStore:
+  # s3://BUCKET/PREFIX. Default: none.
+  location: ""
+  region: ""
+  # The URL of a store other than Amazon's.
+  endpoint: ""
+  # A Secret whose key "credentials" has the format of ~/.aws/credentials.
+  secret: ""
+  # Instead of a Secret: an existing ServiceAccount with a web identity.
+  serviceAccount: ""
+
 # The volume of each broker. Kubernetes refuses changes after the installation; the manual shows how to grow the volumes.
 storage:
   size: 20Gi

@@ -462,3 +462,51 @@ tests:
               summary: "1 cannot use its new certificate files"
               explain: CERTIFICATE_RELOAD_FAILED
               runbook: docs/operations.md#certificate_reload_failed
+
+  - name: one broker cannot use the store, and another failed once
+    interval: 1m
+    input_series:
+      - {series: 'almadia_object_failures_total{instance="1"}', values: 0+6x20}
+      - {series: 'almadia_object_failures_total{instance="2"}', values: 0 1x19}
+    alert_rule_test:
+      - {alertname: AlmadiaObjectStoreFailing, eval_time: 5m}
+      - alertname: AlmadiaObjectStoreFailing
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1"}
+            exp_annotations:
+              summary: "1 cannot use the object store"
+              explain: OBJECT_STORE_FAILING
+              runbook: docs/operations.md#object_store_failing
+
+  - name: the uploads of one broker stand still
+    interval: 1m
+    input_series:
+      - {series: 'almadia_upload_late_seconds{instance="1"}', values: 0+60x20}
+      - {series: 'almadia_upload_late_seconds{instance="2"}', values: 30x20}
+    alert_rule_test:
+      - {alertname: AlmadiaUploadsLate, eval_time: 12m}
+      - alertname: AlmadiaUploadsLate
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1"}
+            exp_annotations:
+              summary: "The uploads of 1 are over ten minutes late"
+              explain: UPLOADS_LATE
+              runbook: docs/operations.md#uploads_late
+
+  - name: one broker misses an object
+    interval: 1m
+    input_series:
+      - {series: 'almadia_objects_lost_total{instance="1"}', values: 0 0 0 1x17}
+      - {series: 'almadia_objects_lost_total{instance="2"}', values: 0x20}
+    alert_rule_test:
+      - {alertname: AlmadiaObjectLost, eval_time: 2m}
+      - alertname: AlmadiaObjectLost
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "1"}
+            exp_annotations:
+              summary: "1 has found a missing or damaged object"
+              explain: OBJECT_LOST
+              runbook: docs/operations.md#object_lost

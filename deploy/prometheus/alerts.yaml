@@ -220,3 +220,29 @@ groups:
           summary: "{{ $labels.instance }} cannot use its new certificate files"
           explain: CERTIFICATE_RELOAD_FAILED
           runbook: docs/operations.md#certificate_reload_failed
+
+      - alert: AlmadiaObjectStoreFailing
+        expr: increase(almadia_object_failures_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the object store"
+          explain: OBJECT_STORE_FAILING
+          runbook: docs/operations.md#object_store_failing
+
+      - alert: AlmadiaUploadsLate
+        expr: almadia_upload_late_seconds > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The uploads of {{ $labels.instance }} are over ten minutes late"
+          explain: UPLOADS_LATE
+          runbook: docs/operations.md#uploads_late
+
+      - alert: AlmadiaObjectLost
+        expr: increase(almadia_objects_lost_total[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has found a missing or damaged object"
+          explain: OBJECT_LOST
+          runbook: docs/operations.md#object_lost

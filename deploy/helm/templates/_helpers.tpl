@@ -64,6 +64,20 @@ kafka-route: {{ empty .Values.kafka.proxyAddress | ternary "leaders" "proxy" }}
 {{- if (.Values.tls).enabled }}
 certs: /etc/almadia/broker
 {{- end }}
+{{- if (.Values.objectStore).location }}
+{{- with .Values.objectStore }}
+{{- if not (or .secret .serviceAccount) }}
+{{- fail "objectStore.location needs objectStore.secret or objectStore.serviceAccount" }}
+{{- end }}
+object-store: {{ quote .location }}
+object-credentials: {{ empty .secret | ternary "web-identity" "file:/etc/almadia/object-store/credentials" }}
+{{- range $key, $value := pick . "region" "endpoint" }}
+{{- if $value }}
+object-{{ $key }}: {{ quote $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- with (.Values.jwt).scope }}
 jwt-scope: {{ quote . }}
 {{- end }}

@@ -2,7 +2,7 @@
 {{- $own := include "almadia.ownSettings" . | fromYaml }}
 {{- range keys .Values.settings }}
 {{- if or (hasKey $own .) (has . (list "join" "certs" "kafka-listen")) }}
-{{- fail (printf "settings.%s is managed by the chart; see console, jwt, kafka, listenAddress, replicas and tls in values.yaml" .) }}
+{{- fail (printf "settings.%s is managed by the chart; see console, jwt, kafka, listenAddress, objectStore, replicas and tls in values.yaml" .) }}
 {{- end }}
 {{- end }}
 apiVersion: apps/v1
@@ -30,6 +30,10 @@ spec:
       {{- end }}
     spec:
       {{- include "almadia.pod" . | nindent 6 }}
+        {{- with (.Values.objectStore).secret }}
+        - name: object-store
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
         {{- with (.Values.jwt).caSecret }}
         - name: jwt-ca
           secret: {secretName: {{ quote . }}}
@@ -40,6 +44,9 @@ spec:
         - name: admin-tls
           secret: {secretName: {{ include "almadia.tlsSecret" (list $ "admin") }}, defaultMode: 0440}
         {{- end }}
+      {{- with (.Values.objectStore).serviceAccount }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       # The delay, the leader handover, and 25 s to finish calls and close the store.
       terminationGracePeriodSeconds: {{ add .Values.stopDelaySeconds (div (index .Values.settings "stop-ms") 1000) 25 }}
       affinity:
@@ -131,6 +138,9 @@ spec:
             {{- if (.Values.tls).enabled }}
             - {name: broker-tls, mountPath: /etc/almadia/broker, readOnly: true}
             - {name: admin-tls, mountPath: /etc/almadia/admin, readOnly: true}
+            {{- end }}
+            {{- if (.Values.objectStore).secret }}
+            - {name: object-store, mountPath: /etc/almadia/object-store, readOnly: true}
             {{- end }}
             {{- if (.Values.jwt).caSecret }}
             - {name: jwt-ca, mountPath: /etc/almadia/jwt, readOnly: true}
