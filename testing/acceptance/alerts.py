@@ -34,6 +34,7 @@ def alerts(cluster: Cluster, args: argparse.Namespace) -> str:
         # The brokers have certificates for the sake of their metrics; the cluster stays open.
         certs(cluster, "init")
         cluster.flags += ["--certs", str(cluster.directory / "certs/broker-all"), "--insecure"]
+        cluster.flags += ["--set", f"object-store=file:{cluster.directory / 'objects'}"]
         cluster.start()
         promtool("check", "rules", "--lint-fatal", str(RULES))
         promtool("test", "rules", str(RULES.with_name("alerts-test.yaml")))
@@ -121,6 +122,7 @@ class Faults:
             self.client.produce("archive", value)
         member = self.stop_clients()
         self.spoil_certificates()
+        self.lose_objects()
         self.slow_disks()
         self.fill_disks()
         self.cut_link_and_block_drain()
@@ -159,6 +161,30 @@ class Faults:
         self.cluster.helpers.append(member)
         wait_until(lambda: self.cluster.metric(1, "almadia_group_delivered_records_total"), "the member gets records", 60)
         return member
+
+    def lose_objects(self) -> None:
+        """An object is deleted, and then the whole store is away."""
+        objects = self.cluster.directory / "objects"
+        config = {"tiering": "TIERING_ON", "tieringLagMs": 1000, "localRetentionTimeMs": 1}
+        self.client.call("TopicService/CreateTopic", topic={"topic": "tiered", "partitions": 1, "config": config})
+        self.client.produce("tiered")
+
+        def is_only_uploaded() -> bool:
+            partition = self.client.call("TopicService/ListPartitions", topic="tiered")["partitions"][0]
+            return "uploadedBytes" in partition and "uploadedLocalBytes" not in partition
+
+        wait_until(is_only_uploaded, "the record is uploaded", 60)
+        self.cause("OBJECT_LOST", "OBJECT_STORE_FAILING", "UPLOADS_LATE")
+        next(objects.glob("*/*/*.segment")).unlink()
+        self.cluster.cli("consume", "tiered", "--offset", "start", "--until-end", check=False)
+        self.expect("OBJECT_LOST")
+        away = objects.rename(objects.with_name("away"))
+        objects.touch()
+        self.client.produce("tiered")
+        self.expect("OBJECT_STORE_FAILING", "UPLOADS_LATE")
+        objects.unlink()
+        away.rename(objects)
+        self.client.call("TopicService/DeleteTopic", topic="tiered")
 
     def slow_disks(self) -> None:
         self.cause("SYNC_SLOW", "WRITES_SLOW")

@@ -22,6 +22,11 @@
   testing/acceptance/run.py retention [--minutes 10] [--limit 1GiB]   space comes back while a topic is written at full speed
   testing/acceptance/run.py payload-files                  large records of two topics share files while brokers are killed
   testing/acceptance/run.py compaction                      ten million records become a table while its leaders are killed
+  testing/acceptance/run.py tiering                         records go to an S3 server, are read there, and outlive all disks
+  testing/acceptance/run.py object-stores                   the contract on two S3 servers; wrong settings and lost objects
+  testing/acceptance/run.py tiering-faults [--minutes 10]   the store stops, is slow and is cut off, while brokers are killed
+  testing/acceptance/run.py tiering-sweep                   the bucket loses what is trimmed or deleted, and nothing else
+  testing/acceptance/run.py tiering-speed [--gib 1]         reads from the store, a move and a restore
   testing/acceptance/run.py new-voter                       a large coordinator and a partition written at full speed move
   testing/acceptance/run.py groups [--minutes 10]           a consumer group in three languages while members and brokers die
   testing/acceptance/run.py slow-consumer                   a record that takes a minute
@@ -74,6 +79,7 @@ from releases import RELEASES
 from retention import retention
 from secure_start import secure_start
 from secure_upgrade import secure_upgrade
+from tiering import object_stores, tiering, tiering_faults, tiering_speed, tiering_sweep
 from upgrade import upgrade
 from wire_encodings import encodings
 
@@ -340,6 +346,8 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login, "quotas": quotas,
              "idempotent": idempotent, "retention": retention,
+             "tiering": tiering, "object-stores": object_stores, "tiering-faults": tiering_faults, "tiering-sweep": tiering_sweep,
+             "tiering-speed": tiering_speed,
              "compaction": compaction, "new-voter": new_voter,
              "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales,
