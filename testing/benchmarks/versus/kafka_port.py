@@ -7,7 +7,8 @@ from kafka import KafkaClients
 
 class KafkaPort(KafkaClients):
     def __init__(self, almadia: Almadia, kafka: KafkaClients) -> None:
-        super().__init__(almadia.directory / "kafka-clients", list(almadia.cluster.kafka.values()), kafka.clients, kafka.tuned, almadia.certs)
+        super().__init__(almadia.directory / "kafka-clients", list(almadia.cluster.kafka.values()), kafka.clients, kafka.tuned,
+                         almadia.certs)
         self.almadia = almadia
         self.directory = almadia.directory
 
