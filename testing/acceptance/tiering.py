@@ -20,7 +20,7 @@ WHOLE = ("--offset", "start", "--until-end", "-f", "%p %o %v\\n")
 
 def start(cluster: Cluster, settings: dict[str, str], keep_ms: int = 2_000) -> str:
     """Starts a new cluster, and returns the address of a Kafka port."""
-    cluster.flags = [f"--set={name}={value}" for name, value in {**settings, "object-keep-ms": keep_ms}.items()]
+    cluster.flags = [f"--set={name}={value}" for name, value in {**settings, "object-keep-ms": str(keep_ms)}.items()]
     addresses = [f"127.0.0.1:{port}" for port in free_ports(len(cluster.ids))]
     cluster.environments = {broker: {**(cluster.environment or os.environ), "ALMADIA_KAFKA_LISTEN": at}
                             for broker, at in zip(cluster.ids, addresses)}

@@ -99,6 +99,8 @@
       <excludes>
         <exclude>org.rocksdb:rocksdbjni</exclude>
         <exclude>com.github.luben:zstd-jni</exclude>
+        <!-- Prometheus's protobuf format, 2 MB. Brokers serve only text. -->
+        <exclude>io.prometheus:prometheus-metrics-exposition-formats</exclude>
       </excludes>
     </dependencySet>
   </dependencySets>
