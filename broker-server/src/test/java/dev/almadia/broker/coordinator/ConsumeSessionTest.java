@@ -219,16 +219,25 @@ class ConsumeSessionTest {
       var unused = BrokerClusterTest.produce(cluster.channelTo(1), "orders", 1, "w" + i);
     }
     GroupStream member = GroupStream.open(cluster.channelTo(1), terms());
-    for (long id : List.of(give(0, 0), give(1, 0))) {
+    List<Long> ids = List.of(give(0, 0), give(1, 0));
+    for (long id : ids) {
       progress(
           member,
           one ->
               one.getPartitionSessionId() == id
                   && one.getReason() == WaitReason.WAIT_REASON_NO_CREDIT);
     }
-    for (int round = 1; round <= 6; round++) {
+    for (int round = 1; round <= 3; round++) {
+      long end = 100 + round;
+      var unused = BrokerClusterTest.produce(cluster.channelTo(1), "orders", 0, "later");
+      unused = BrokerClusterTest.produce(cluster.channelTo(1), "orders", 1, "later");
       member.credit(10, 0);
-      member.awaitValues(10 * round);
+      // Only a partition whose read has returned can take its turn. Its new end shows that.
+      for (long id : ids) {
+        progress(member, one -> one.getPartitionSessionId() == id && one.getHighWatermark() == end);
+      }
+      member.credit(10, 0);
+      member.awaitValues(20 * round);
     }
 
     assertThat(member.values()).filteredOn(value -> value.startsWith("v")).hasSize(30);
