@@ -10,6 +10,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -131,6 +132,31 @@ def sync_ms(directory):
             took.append((time.monotonic() - start) * 1000)
     path.unlink()
     return statistics.median(took)
+
+
+class SyncWatch(threading.Thread):
+    """Syncs a plain file 50 times a second. Its longest sync shows whether the disk itself has stalled."""
+
+    def __init__(self, directory):
+        super().__init__(daemon=True)
+        self.file = tempfile.TemporaryFile(dir=directory, buffering=0)
+        self.stopped = threading.Event()
+        self.longest = 0.0
+        self.start()
+
+    def run(self):
+        while not self.stopped.wait(0.02):
+            start = time.monotonic()
+            os.pwrite(self.file.fileno(), b"x" * 4096, 0)
+            os.fdatasync(self.file.fileno())
+            self.longest = max(self.longest, time.monotonic() - start)
+
+    def end(self):
+        """The longest sync in milliseconds."""
+        self.stopped.set()
+        self.join()
+        self.file.close()
+        return self.longest * 1000
 
 
 def asked(*command):

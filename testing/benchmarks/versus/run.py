@@ -77,6 +77,7 @@ SETTINGS = """\
   in that buffer, and Kafka reports it in whole milliseconds.
 - At a fixed rate both clients receive evenly spaced records (`tens`: ten every 2 ms), and latency counts from the time a record was due.
   `PacedKafkaProducer.java` replaces Kafka's tool here, because that tool sends 2 ms bursts and counts from the send.
+- At a fixed rate a thread beside the load syncs a plain file 50 times a second. If that sync stalls, so does every synced write.
 - A load named `new-jvm` starts a new client JVM for each run. Its client's processor time includes the start and the compilers.
 - The first {warm} s of each producer's run do not count.
 - `othersCpu` in `versus.json` is the CPU use of the kernel and other programs, in per cent of a core: median {others:.0f}, highest {most:.0f}.
@@ -187,8 +188,9 @@ def load_table(kind, results):
             if "p50" in runs[0]:
                 row += [f"{median(runs, 'p50'):.1f}", f"{median(runs, 'p99'):.1f}"]
                 row += [*([] if counts else [spread(runs, "p99")]), f"{median(runs, 'max'):.0f}"]
+                row += [] if counts else [f"{median(runs, 'syncMaxMs'):.0f}"]
             rows.append([*row, *(f"{median(runs, cpu):.1f}" for cpu in ("brokerMsPerMb", "brokerJitMsPerMb", "clientMsPerMb")), ratio])
-    latency = {"produce": ["p50 ms", "p99 ms", "max ms"], "latency": ["p50 ms", "p99 ms", "spread", "max ms"]}.get(kind, [])
+    latency = {"produce": ["p50 ms", "p99 ms", "max ms"], "latency": ["p50 ms", "p99 ms", "spread", "max ms", "disk's longest sync, ms"]}.get(kind, [])
     throughput = ["records/s", "spread"] if counts else []
     return table(["load", "system", *throughput, *latency, "brokers' CPU ms/MB", "of that, compilers", "client's CPU ms/MB",
                   "Almadia / this" + ("" if counts else " (p99)")], rows)

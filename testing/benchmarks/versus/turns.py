@@ -201,6 +201,7 @@ class Turns:
             return (time.monotonic(), measure.machine_seconds(), measure.cpu_seconds(system.pids()), measure.cpu_seconds(client_pids),
                     compiler_seconds(system.pids() + client_pids), compiler_seconds(system.pids()), wake_ups(system.pids()))
 
+        watch = measure.SyncWatch(system.directory) if load["kind"] == "latency" else None
         before = clocks()
         if "records" in load:
             result = system.read(topic, records)
@@ -212,13 +213,15 @@ class Turns:
         self.busy[tuple(system.pids())] += seconds
         self.topic_bytes[who] += 0 if "records" in load else records * load["record"]
         megabytes = records * load["record"] / 1e6
-        return {**result, "syncMs": disk, "brokerMsPerMb": brokers * 1000 / megabytes, "clientMsPerMb": clients * 1000 / megabytes,
+        return {**result, "syncMs": disk, "syncMaxMs": watch.end() if watch else 0,
+                "brokerMsPerMb": brokers * 1000 / megabytes, "clientMsPerMb": clients * 1000 / megabytes,
                 "wakeUpsPerMb": woken / megabytes, "othersCpu": 100 * (machine - brokers - clients) / seconds,
                 "compilerCpu": 100 * compilers / seconds, "brokerJitMsPerMb": compiled * 1000 / megabytes, "records": records}
 
 
 def show(name: str, who: str, result: Figures) -> None:
     latency = f"p50 {result['p50']:7.2f}  p99 {result['p99']:7.1f} ms  " if "p50" in result else ""
+    latency += f"longest sync {result['syncMaxMs']:4.0f} ms  " if result["syncMaxMs"] else ""
     print(f"  {name:17} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.2f} ms CPU/MB  "
           f"compilers {result['compilerCpu']:3.0f} %  others {result['othersCpu']:3.0f} %", flush=True)
 
