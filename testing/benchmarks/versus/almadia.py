@@ -12,6 +12,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 from measure import ALMADIA, WARM, Failed  # noqa: E402
 from certificates import Certificates  # noqa: E402
+from kafka import fetch  # noqa: E402
 from kafka_cluster import KafkaCluster, call_json  # noqa: E402
 from languages import class_path  # noqa: E402
 from warm_client import CLASSES, WarmClient  # noqa: E402
@@ -33,6 +34,7 @@ class Almadia:
         self.cluster.commands = dict.fromkeys(self.cluster.ids, command)
         self.directory = self.cluster.directory
         self.prepared = prepared
+        fetch()  # It compiles WarmClient.
         options = "-Dlog4j2.configurationFile=classpath:almadia-cli-log4j2.xml", "-Dio.netty.leakDetection.level=disabled"
         self.clients = self.writer, self.reader = [WarmClient(class_path(), *options) for _ in range(2)]
 
