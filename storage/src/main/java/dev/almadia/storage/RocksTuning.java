@@ -50,6 +50,12 @@ final class RocksTuning {
   /** More than any journal has. */
   private static final long HELD_BYTES_MAX = 1L << 35;
 
+  /**
+   * A memtable is flushed with so many range deletes. Overlapping ones take time and memory by the
+   * square of their number.
+   */
+  static final int RANGE_DELETES_MAX = 1_000;
+
   private RocksTuning() {}
 
   /** Options for the column families without payloads. */
@@ -68,6 +74,7 @@ final class RocksTuning {
     ColumnFamilyOptions options = new ColumnFamilyOptions();
     options.setTableFormatConfig(table);
     options.setWriteBufferSize(sizes.memtableBytes()).setMaxWriteBufferNumber(MEMTABLES_MAX);
+    options.setMemtableMaxRangeDeletions(RANGE_DELETES_MAX);
     options.setCompressionType(CompressionType.NO_COMPRESSION);
     options.setBottommostCompressionType(CompressionType.NO_COMPRESSION);
     options.setLevelCompactionDynamicLevelBytes(false);
@@ -127,7 +134,7 @@ final class RocksTuning {
   static void holdFlushes(DBOptions database, ColumnFamilyOptions... families) {
     database.setDbWriteBufferSize(0);
     for (ColumnFamilyOptions family : families) {
-      family.setWriteBufferSize(HELD_BYTES_MAX);
+      family.setWriteBufferSize(HELD_BYTES_MAX).setMemtableMaxRangeDeletions(0);
     }
   }
 }

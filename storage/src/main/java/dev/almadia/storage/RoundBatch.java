@@ -31,6 +31,12 @@ final class RoundBatch {
   /** Trimmed entries may reach a fifth of the retained ones before their headers are deleted. */
   private static final int GONE_SHARE = 5;
 
+  /**
+   * A log gets at most one range delete for so many entries, because each slows all reads of
+   * headers.
+   */
+  static final int DELETE_STEP_ENTRIES = 256;
+
   private final RocksFiles files;
   private final Map<Long, GroupState> states;
   private final Map<Long, GroupFault> faults;
@@ -223,7 +229,8 @@ final class RoundBatch {
         groupId,
         "start at " + start + ", which is not stored");
     checkPlace(groupId, start);
-    if (isWorthDelete(groupId, start.index() + 1)) {
+    if (start.index() / DELETE_STEP_ENTRIES > state.meta().prev().index() / DELETE_STEP_ENTRIES
+        && isWorthDelete(groupId, start.index() + 1)) {
       // From the first index ever, so that nothing of earlier trims is needed any more.
       deleteRows(RocksFiles.HEADERS, groupId, 0, start.index() + 1);
     }

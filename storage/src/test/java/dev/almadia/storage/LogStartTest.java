@@ -288,6 +288,32 @@ class LogStartTest {
     assertThat(store.restore()).allMatch(group -> group.damage() == null);
   }
 
+  @Test
+  void manySmallTrimsShareOneRangeDelete() {
+    for (int index = 11; index < 2 * RoundBatch.DELETE_STEP_ENTRIES; index++) {
+      store.write(unsynced(append(1, entries(1, 1, index, index, 1), index)));
+      store.write(unsynced(startAtStored(index)));
+    }
+
+    assertThat(HeaderTable.find(store.files(), 1, RoundBatch.DELETE_STEP_ENTRIES)).isNull();
+    assertThat(HeaderTable.find(store.files(), 1, RoundBatch.DELETE_STEP_ENTRIES + 1)).isNotNull();
+    assertThat(reopened().runs()).isEmpty();
+  }
+
+  @Test
+  void rangeDeletesDoNotPileUpInAMemtable() throws RocksDBException {
+    store.close();
+    store = RocksLogStore.open(temp.resolve("large"), StoreOptions.defaults());
+    for (long group = 1; group <= RocksTuning.RANGE_DELETES_MAX + 10; group++) {
+      store.write(unsynced(create(group)));
+      store.write(unsynced(TestLog.destroy(group)));
+    }
+
+    RocksFiles files = store.files();
+    assertThat(files.db().getLongProperty(files.headers(), "rocksdb.num-entries-active-mem-table"))
+        .isLessThan(RocksTuning.RANGE_DELETES_MAX);
+  }
+
   private GroupWrite startAtStored(long index) {
     LogStart start = place(1, index);
     Checkpoint checkpoint = new Checkpoint(start.id(), STATE);
