@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MetadataChanges {
   private static final long BUDGET_MS = 5000;
-  private static final int REMAKES_MAX = 3;
 
   private final ControlContext context;
   private final Router router;
@@ -60,7 +59,6 @@ public final class MetadataChanges {
     private final Hop hop;
     private final Caller caller;
     private final @Nullable Deadline deadline;
-    private int remakes;
 
     Steps(MetadataChange<Q, R> change, CallContext call) {
       this.change = change;
@@ -132,7 +130,7 @@ public final class MetadataChanges {
     @Override
     public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       return error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH
-          ? !wasForwarded && change.remakeOnRace() && remakes++ < REMAKES_MAX
+          ? change.remakeOnRace()
           : Retryable.is(error);
     }
   }

@@ -366,6 +366,8 @@ final class QueueAdmin {
       CallContext call,
       Function<MetadataImage, MetadataCommand> command,
       MetadataChange.Answer<R> answer) {
+    boolean hasEtag =
+        request instanceof UpdateQueueGroupRequest update && !update.getEtag().isEmpty();
     Context context = call.contextWith(call.caller());
     Context before = context.attach();
     try {
@@ -376,7 +378,7 @@ final class QueueAdmin {
                   request,
                   image -> Decision.accept(command.apply(image)),
                   false,
-                  true,
+                  !hasEtag,
                   answer,
                   (image, answered) -> true))
           .thenCompose(answered -> brokers.awaitPropagation().thenApply(known -> answered));
