@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * nothing blocks.
  *
  * <p>The lane takes one step at a time. A step serves all calls that have arrived since the last
- * one, and appends one entry, whose commit answers them. Records are read between steps, so a slow
- * read delays no settlement. Futures are completed outside the lock.
+ * one, and appends one entry, whose commit answers them. Records outside the tail cache are read
+ * between steps, so a slow read delays no settlement. Futures are completed outside the lock.
  */
 final class QueueLane {
   private static final int CALLS_MAX = 10_000;
@@ -273,6 +273,9 @@ final class QueueLane {
     long bytes = Math.min(READ_BYTES_MAX, receives.stream().mapToLong(Receive::bytesMax).sum());
     List<Long> missing = isFed ? List.of() : leasing.missing(records, bytes);
     isFed = false;
+    if (!missing.isEmpty() && !isReading && readCached(missing.get(0))) {
+      missing = leasing.missing(records, bytes);
+    }
     if (missing.isEmpty()) {
       for (Receive call; (call = receives.peek()) != null; receives.remove()) {
         ReceiveResponse answer = leasing.lease(call.recordsMax, call.bytesMax);
@@ -289,6 +292,16 @@ final class QueueLane {
       isReading = true;
       read(missing, queue.nextOffset(), bytes);
     }
+  }
+
+  /** Spares new records the wait for another step. Returns whether it has found some. */
+  private boolean readCached(long offset) {
+    GroupView view = partition.view();
+    QueueReader.Stretch stretch = view == null ? null : reader.readCached(view, offset);
+    if (stretch != null) {
+      window.add(stretch);
+    }
+    return stretch != null;
   }
 
   private void read(List<Long> offsets, long nextOffset, long bytesMax) {

@@ -5,6 +5,7 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
+import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.log.Conversions;
 import dev.almadia.broker.partition.log.Partition;
@@ -26,8 +27,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and parses the committed records of a partition. Its methods block, so they run in {@link
- * Partition#read}.
+ * Reads and parses the committed records of a partition. All methods but {@link #readCached} block,
+ * so they run in {@link Partition#read}.
  */
 final class QueueReader {
   /** The heap that a parsed record takes beside its bytes. */
@@ -64,6 +65,9 @@ final class QueueReader {
   /** A batch can hold millions of empty records, so a read parses only this many. */
   private static final int RECORDS_MAX = 4_096;
 
+  /** A shard's thread parses about so many bytes at most. */
+  private static final int CACHED_BYTES_MAX = 32 << 10;
+
   private final Partition partition;
   private final Conversions conversions;
   private final ReadCursor cursor;
@@ -84,6 +88,19 @@ final class QueueReader {
    * readable yet.
    */
   @Nullable Stretch read(GroupView view, long offset, long bytesMax) {
+    return read(view, offset, bytesMax, true);
+  }
+
+  /** Reads a few small, plain batches from the tail cache; null if it has none at the offset. */
+  @Nullable Stretch readCached(GroupView view, long offset) {
+    try {
+      return read(view, offset, CACHED_BYTES_MAX, false);
+    } catch (StoreException e) {
+      return null; // The read that follows reports it to the callers.
+    }
+  }
+
+  private @Nullable Stretch read(GroupView view, long offset, long bytesMax, boolean mayBlock) {
     long endOffset = partition.stableEnd(view);
     if (offset < view.logStartOffset() || offset >= endOffset) {
       return null;
@@ -92,7 +109,12 @@ final class QueueReader {
     var range =
         new Scan.Range(
             offset, cursor.indexOf(view.groupId(), offset), endOffset, RECORDS_MAX, bytesMax);
-    Scan scan = partition.scan(view, range, (batch, running) -> parse(batch, running, records));
+    Scan.Sink sink = (batch, running) -> parse(batch, running, records);
+    Scan scan =
+        mayBlock ? partition.scan(view, range, sink) : partition.scanCached(view, range, sink);
+    if (scan == null) {
+      return null;
+    }
     cursor.remember(view.groupId(), scan.nextOffset(), scan.nextIndex());
     return new Stretch(
         offset,
@@ -104,6 +126,11 @@ final class QueueReader {
   /** A scan starts again if its segments change, so only the last records of the list count. */
   private void parse(ReadableBatch batch, Scan scan, List<LeasedRecord> records) {
     if (scan.maybeHide(batch)) {
+      return;
+    }
+    if (!scan.mayBlock()
+        && (batch.stored().form() != RecordForm.PLAIN || batch.bytes().size() > CACHED_BYTES_MAX)) {
+      scan.stop();
       return;
     }
     StoredBatches.Stored plain = conversions.toPlain(batch.stored());

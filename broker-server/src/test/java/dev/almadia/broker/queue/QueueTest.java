@@ -22,6 +22,7 @@ import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.QueueConfig;
 import dev.almadia.v1.QueueEmptyReason;
+import dev.almadia.v1.QueueServiceGrpc;
 import dev.almadia.v1.QueueStats;
 import dev.almadia.v1.RedriveOutcome;
 import dev.almadia.v1.RedriveRequest;
@@ -29,9 +30,13 @@ import dev.almadia.v1.ResetQueueRequest;
 import dev.almadia.v1.SettleResult;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
+import dev.almadia.v1.UpdateQueueGroupRequest;
+import dev.almadia.v1.UpdateQueueGroupResponse;
 import dev.almadia.v1.WriteOutcome;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -297,6 +302,36 @@ class QueueTest {
     assertThat(queue.settle(reset, SETTLE_ACTION_ACCEPT).getFailure().getMetadataMap())
         .containsEntry("cause", "reset");
     assertThat(queue.settle(kept, SETTLE_ACTION_ACCEPT).hasFailure()).isFalse();
+  }
+
+  @Test
+  void concurrentUpdatesWithoutAnEtagSucceedThroughAnyBroker() throws Exception {
+    queue("raced", 1, config());
+    List<Future<UpdateQueueGroupResponse>> updates = new ArrayList<>();
+    for (int i = 0; i < 9; i++) {
+      updates.add(
+          QueueServiceGrpc.newFutureStub(cluster.channel(1 + i % 3))
+              .updateQueueGroup(
+                  UpdateQueueGroupRequest.newBuilder()
+                      .setGroup("raced")
+                      .setConfig(config().setMaxOpen(100 + i))
+                      .build()));
+    }
+
+    for (int i = 0; i < updates.size(); i++) {
+      assertThat(updates.get(i).get().getGroup().getConfig().getMaxOpen()).isEqualTo(100 + i);
+    }
+  }
+
+  @Test
+  void newRecordsOfAnySizeAreLeasedInOrder() {
+    QueueCalls queue = queue("tail", 1, config());
+    String large = "x".repeat(100_000);
+    for (List<String> batches :
+        List.of(List.of("a"), List.of("b"), List.of("c", large, "d"), List.of(large))) {
+      batches.forEach(value -> queue.produce(0, value));
+      assertThat(values(queue.take(batches.size()))).isEqualTo(batches);
+    }
   }
 
   @Test

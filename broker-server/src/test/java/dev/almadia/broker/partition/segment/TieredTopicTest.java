@@ -7,17 +7,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.Waits;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.ClusterServiceGrpc;
+import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetClusterHealthRequest;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.QueueServiceGrpc;
+import dev.almadia.v1.ReceiveRequest;
+import dev.almadia.v1.ReceiveResponse;
 import dev.almadia.v1.Tiering;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
@@ -115,6 +120,34 @@ class TieredTopicTest {
     assertThat(write("second")).isEqualTo(1);
     Files.move(folder.resolve("away"), folder.resolve("store"));
     await().ignoreExceptions().until(() -> read().contains("first"));
+  }
+
+  @Test
+  void aQueueWaitsForAnAbsentStoreAndThenLeasesFromIt() throws Exception {
+    startWithOneUploadedRecord();
+    cluster.stop(1);
+    Files.move(folder.resolve("store"), folder.resolve("away"));
+    cluster.start(1);
+    cluster.awaitSettled();
+    var queues = QueueServiceGrpc.newBlockingStub(cluster.channel(1)).withDeadlineAfter(HANG);
+    queues.createQueueGroup(
+        CreateQueueGroupRequest.newBuilder().setGroup("workers").addTopics(TOPIC).build());
+    ReceiveRequest request =
+        ReceiveRequest.newBuilder()
+            .setGroup("workers")
+            .setTopic(TOPIC)
+            .setMaxWaitMs(Waits.LONG_POLL_MS)
+            .build();
+    assertThat(refusalOf(() -> queues.receive(request)).reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_OBJECT_STORE_UNAVAILABLE);
+
+    Files.move(folder.resolve("away"), folder.resolve("store"));
+    ReceiveResponse answer =
+        await()
+            .ignoreExceptions()
+            .until(() -> queues.receive(request), some -> some.getRecordsCount() > 0);
+    assertThat(answer.getRecords(0).getRecord().getValue().toStringUtf8()).isEqualTo("first");
+    assertThat(answer.getLossesList()).isEmpty();
   }
 
   @Test
