@@ -7,21 +7,26 @@ output and, with --out, as a report with charts to a directory.
 """
 
 import argparse
+import contextlib
 import json
 import pathlib
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE), str(HERE / "versus")]
 import measure  # noqa: E402
+from almadia import Almadia, figures  # noqa: E402
 from chart import lines  # noqa: E402
-from measure import KIB, MIB, bench, figures, median, table  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from measure import KIB, MIB, median, table  # noqa: E402
+from turns import COMPILER_CPU_MAX  # noqa: E402
+from warm_client import compiler_seconds, use_java  # noqa: E402
 
-PARTS = {"partitions": [16, 64, 100, 1000, 5000], "connections": [1, 100, 1000], "gibibytes": [1, 20]}
+PARTS = {"partitions": [16, 100, 1000, 5000], "connections": [1, 100, 1000], "gibibytes": [1, 20]}
 TITLES = {"partitions": "partitions", "connections": "connections", "gibibytes": "GiB of log"}
 HEADINGS = {
     "partitions": {"createSeconds": "create and elect, s", "idleCpu": "idle brokers, % of a core", "rssMiB": "memory of a broker, MiB",
@@ -35,14 +40,39 @@ RECORD_BYTES = KIB
 CONNECTION_RATE = 2_000
 SLOW_RATE = 10_000
 LOG_PARTITIONS = 4
+WARM_SECONDS_MAX = 90
+METHOD = f"""\
+Records have {RECORD_BYTES} bytes, and each is synced. The load shares the machine with the brokers.
+
+- Connections and partitions run on one cluster of three brokers, with three replicas. Each load first warms the brokers and the client
+  for about {WARM_SECONDS_MAX} s, or until their JIT compilers are quiet. Memory is resident memory, including what earlier rows have left.
+- Each connection has one stream, and sends one record a batch to 16 partitions.
+- Partitions get batches of 128 KiB in turn. [Idle partitions](../../broker-server/design/performance.md#idle-partitions) has a run with 50,000.
+- Each size of the log gets one new broker with {LOG_PARTITIONS} partitions, and no warm-up. The log is evicted from the page cache before each start
+  and read."""
 
 
 def rss_mib(cluster):
     return max(cluster.rss_bytes(b) for b in cluster.ids) / MIB
 
 
-def produce(cluster, *args, warm=3, seconds=5):
-    return figures(bench(cluster, "produce", "--topic", "load", "--direct", "--warmup", f"{warm}s", "--duration", f"{seconds}s", *args))
+def produce(system, *args, warm=1, seconds=4):
+    return figures(system.bench("produce", "--topic", "load", "--direct", "--warmup", f"{warm}s", "--duration", f"{seconds}s", *args))
+
+
+def warm_up(system, load):
+    """Repeats a load until the JIT compilers of the brokers and the client are quiet."""
+    pids = [*system.pids(), system.writer.process.pid]
+    end = time.monotonic() + WARM_SECONDS_MAX
+    while (start := time.monotonic()) < end:
+        before = compiler_seconds(pids)
+        create(system.cluster, 16)
+        load()
+        system.delete("load")
+        share = 100 * (compiler_seconds(pids) - before) / (time.monotonic() - start)
+        print(f"  warm-up: compilers {share:.0f} % of a core", flush=True)
+        if share <= COMPILER_CPU_MAX:
+            return
 
 
 def create(cluster, partitions, replicas=3):
@@ -69,77 +99,85 @@ def busy(cluster, seconds):
     return (measure.cpu_seconds(pids) - before) * 100 / seconds
 
 
-def partitions(cluster, count, rounds):
+def partitions(system, count, rounds):
+    cluster = system.cluster
     result = {"createSeconds": create(cluster, count)}
     time.sleep(5)
-    result["idleCpu"] = busy(cluster, 10)
-    produce(cluster, seconds=6)
+    result["idleCpu"] = busy(cluster, 5)
+    produce(system)
     runs = []
     for _ in range(rounds):
         measure.settle()
-        told = produce(cluster)
+        told = produce(system)
         runs.append({"mbPerSecond": told["megabytesPerSecond"], "p99": told["latencyMs"]["p99"],
                      "cpuMsPerMb": sum(told["cpuMsPerMb"]["brokers"].values())})
     result.update({field: median(runs, field) for field in runs[0]})
     result["rssMiB"] = rss_mib(cluster)
-    result["restartSeconds"] = restart_seconds(cluster, 1)
+    system.delete("load")
     return result
 
 
-def connections(cluster, count):
-    """The same load over more connections, half a second after the other run at least."""
-    load = bench(cluster, "produce", "--topic", "load", "--producers", count, "--rate", CONNECTION_RATE, "--batch-bytes", 1, "--record-bytes",
-                 RECORD_BYTES, "--warmup", "10s", "--duration", "8s")
+def connections(system, count):
+    """The same load over more connections."""
+    load = system.bench("produce", "--topic", "load", "--producers", count, "--rate", CONNECTION_RATE, "--batch-bytes", 1, "--record-bytes",
+                        RECORD_BYTES, "--warmup", "10s", "--duration", "8s")
     time.sleep(12)
-    cpu, rss = busy(cluster, 5), rss_mib(cluster)
+    cpu, rss = busy(system.cluster, 5), rss_mib(system.cluster)
     told = figures(load)
     return {"p50": told["latencyMs"]["p50"], "p99": told["latencyMs"]["p99"], "cpu": cpu, "rssMiB": rss}
 
 
-def log_size(cluster, gibibytes):
+def log_size(system, gibibytes):
+    cluster = system.cluster
     create(cluster, LOG_PARTITIONS, 1)
     records = gibibytes * (1 << 30) // RECORD_BYTES
-    filled = figures(bench(cluster, "produce", "--topic", "load", "--direct", "--batch-bytes", "512KiB", "--records", records))
+    filled = figures(system.bench("produce", "--topic", "load", "--direct", "--batch-bytes", "512KiB", "--records", records))
     result = {"fillMbPerSecond": filled["megabytesPerSecond"], "restartSeconds": restart_seconds(cluster, 1)}
     measure.forget(cluster.directory)
-    read = figures(bench(cluster, "consume", "--topic", "load", "--from", records // LOG_PARTITIONS // 2, "--records", min(records // 4, 1_000_000)))
+    read = figures(system.bench("consume", "--topic", "load", "--from", records // LOG_PARTITIONS // 2, "--records", min(records // 4, 1_000_000)))
     result.update({"firstMs": read["firstRecordMs"], "readMbPerSecond": read["megabytesPerSecond"]})
     slowly = ("--rate", SLOW_RATE, "--batch-bytes", "10KiB")
-    result["p99"] = produce(cluster, *slowly, seconds=10)["latencyMs"]["p99"]
+    result["p99"] = produce(system, *slowly, seconds=10)["latencyMs"]["p99"]
     kept = gibibytes * (1 << 30) // 2
     result["fullGib"] = measure.disk_bytes(cluster.directory) / MIB / KIB
     cluster.cli("topics", "alter", "load", "--config", f"retention.bytes={kept // LOG_PARTITIONS}", "--yes")
-    result["p99Retention"] = produce(cluster, *slowly, warm=0, seconds=15)["latencyMs"]["p99"]
+    result["p99Retention"] = produce(system, *slowly, warm=0, seconds=15)["latencyMs"]["p99"]
     result["freedGib"] = measure.disk_bytes(cluster.directory) / MIB / KIB
     return result
 
 
-def measured(part, values, rounds, directory):
-    results = {}
-    shared = None
-    for value in values:
-        cluster = shared or Cluster(f"{directory}/{part}-{value}", count=1 if part == "gibibytes" else 3)
-        try:
-            if shared is None:
-                cluster.start()
-                cluster.wait_ready()
-            if part == "partitions":
-                results[value] = partitions(cluster, value, rounds)
-            elif part == "gibibytes":
-                results[value] = log_size(cluster, value)
-            else:
-                if shared is None:
-                    create(cluster, 16)
-                    produce(cluster)
-                shared = cluster
-                results[value] = connections(cluster, value)
-        finally:
-            if shared is None or value == values[-1] or value not in results:
-                cluster.stop()
-                shutil.rmtree(cluster.directory)
-        told = ", ".join(f"{HEADINGS[part][field]} {number:,.1f}" for field, number in results[value].items())
-        print(f"  {value:,} {TITLES[part]}: {told}", flush=True)
-    return results
+@contextlib.contextmanager
+def started(directory, brokers):
+    system = Almadia(f"{directory}/cluster", brokers=brokers)
+    try:
+        system.start()
+        yield system
+    finally:
+        system.stop()
+        shutil.rmtree(system.directory)
+
+
+def measured(args, directory):
+    """Yields a part, a value and some of its figures. Restarts come last, because they leave a cold broker."""
+    with started(directory, 3) as system:
+        if args.connections:
+            warm_up(system, lambda: connections(system, 100))
+            create(system.cluster, 16)
+            for count in args.connections:
+                yield "connections", count, connections(system, count)
+            system.delete("load")
+        if args.partitions:
+            warm_up(system, lambda: produce(system, seconds=10))
+        for count in args.partitions:
+            yield "partitions", count, partitions(system, count, args.rounds)
+        for count in args.partitions:
+            create(system.cluster, count)
+            produce(system)
+            yield "partitions", count, {"restartSeconds": restart_seconds(system.cluster, 1)}
+            system.delete("load")
+    for size in args.gibibytes:
+        with started(directory, 1) as system:
+            yield "gibibytes", size, log_size(system, size)
 
 
 def report(facts, results):
@@ -153,9 +191,7 @@ def report(facts, results):
         text.append(f"![{part}](scale-{part}.svg)")
         files[f"scale-{part}.svg"] = lines(
             f"by {TITLES[part]}", {name: {"": [(value, result[field]) for value, result in by_value.items()]} for field, name in names.items()})
-    text += ["## Method", f"Records of {RECORD_BYTES} bytes, replication factor 3, each record synced on a quorum. Partitions: each number on a cluster "
-             "of its own; batches of 128 KiB go to all partitions in turn. Connections: a stream each, one record a batch. Size: one broker, "
-             f"{LOG_PARTITIONS} partitions; the log is evicted from the page cache before each start and read."]
+    text += ["## Method", METHOD]
     return {"scale.md": "\n\n".join(text) + "\n", "scale.json": json.dumps(results, indent=1) + "\n", **files}
 
 
@@ -165,16 +201,20 @@ def main():
         parser.add_argument(f"--{part}", type=lambda text: [int(value) for value in text.split(",") if value], default=values, metavar="N,...",
                             help=f"default {','.join(map(str, values))}; '' for none")
     parser.add_argument("--rounds", type=int, default=3, help="runs for the throughput of each number of partitions")
+    parser.add_argument("--java", default="", metavar="HOME", help="the JDK (default: the newest in /usr/lib/jvm)")
     parser.add_argument("--out", help="directory for the report, its charts and all figures")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    seconds = (len(args.partitions) * (50 + 9 * args.rounds) + sum(args.partitions) / 50 + len(args.connections) * 22 + len(args.gibibytes) * 60
-               + sum(args.gibibytes) * 6)
-    print(f"about {seconds / 60:.0f} minutes", flush=True)
+    subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
+    use_java(args.java)
     with tempfile.TemporaryDirectory(prefix="almadia-scale-") as directory:
         measure.need_space(directory, 10 + 2 * max(args.gibibytes, default=0))
         facts = measure.machine(directory)
-        results = {part: measured(part, getattr(args, part), args.rounds, directory) for part in PARTS if getattr(args, part)}
+        results = {part: {} for part in PARTS if getattr(args, part)}
+        for part, value, result in measured(args, directory):
+            results[part].setdefault(value, {}).update(result)
+            told = ", ".join(f"{HEADINGS[part][field]} {number:,.1f}" for field, number in result.items())
+            print(f"  {value:,} {TITLES[part]}: {told}", flush=True)
     files = report(facts, results)
     print(files["scale.md"])
     if args.out:
