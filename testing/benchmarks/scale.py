@@ -160,14 +160,15 @@ def started(directory, brokers):
 def measured(args, directory):
     """Yields a part, a value and some of its figures. Restarts come last, because they leave a cold broker."""
     with started(directory, 3) as system:
+        if args.partitions or args.connections:
+            # This load comes first, because cold brokers fall behind a fixed rate.
+            warm_up(system, lambda: produce(system, seconds=10))
         if args.connections:
             warm_up(system, lambda: connections(system, 100))
             create(system.cluster, 16)
             for count in args.connections:
                 yield "connections", count, connections(system, count)
             system.delete("load")
-        if args.partitions:
-            warm_up(system, lambda: produce(system, seconds=10))
         for count in args.partitions:
             yield "partitions", count, partitions(system, count, args.rounds)
         for count in args.partitions:
