@@ -171,7 +171,8 @@ public final class SegmentList {
         next.clearSegments().addAllSegments(segments());
       }
     }
-    for (int number = 0; number < numberOf(change.getUploadedBefore()); number++) {
+    int uploaded = numberOf(change.getUploadedBefore());
+    for (int number = 0; number < uploaded; number++) {
       if (number >= uploadedCount || !state.getSegments(number).getSource().isEmpty()) {
         next.setSegments(
             number, state.getSegments(number).toBuilder().setUploaded(true).clearSource());
