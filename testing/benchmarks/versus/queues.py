@@ -191,7 +191,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, choices=range(1, 100), metavar="N", default=3, help="runs of each system (default: 3)")
     parser.add_argument("--seconds", type=int, choices=range(1, 21), metavar="N", default=3,
                         help="of a run; at most 20, because the held record's lease must last (default: 3)")
-    parser.add_argument("--warm", type=int, default=10, metavar="N", help="at most so many runs warm a system up for a load (default: 10)")
+    parser.add_argument("--warm", type=int, default=25, metavar="N", help="at most so many runs warm a system up for a load (default: 25)")
     parser.add_argument("--backlog", type=int, default=1_000_000, help="records for Almadia and Kafka; the others get fewer")
     parser.add_argument("--java", default="", metavar="HOME", help="the JDK for all (default: the newest in /usr/lib/jvm)")
     parser.add_argument("--out", metavar="DIRECTORY", help="gets the page queues.md")

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -13,6 +14,7 @@ import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
@@ -137,7 +139,22 @@ final class ShareQueues implements QueueClient {
     try (admin;
         var closed = producer) {
       if (group != null) {
+        deleteGroup();
+      }
+    }
+  }
+
+  /** A closed consumer may not have left. It is then a member until its session of 45 s ends. */
+  private void deleteGroup() throws Exception {
+    for (int seconds = 0; ; seconds++) {
+      try {
         admin.deleteShareGroups(List.of(group)).all().get();
+        return;
+      } catch (ExecutionException e) {
+        if (!(e.getCause() instanceof GroupNotEmptyException) || seconds == 60) {
+          throw e;
+        }
+        Thread.sleep(1_000);
       }
     }
   }

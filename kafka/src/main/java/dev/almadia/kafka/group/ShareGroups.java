@@ -141,6 +141,11 @@ final class ShareGroups {
 
   CompletableFuture<ShareGroupHeartbeatResponseData> heartbeat(
       RequestContext context, ShareGroupHeartbeatRequestData request) {
+    if (request.memberEpoch() == LEAVE_EPOCH
+        && context.allows(PERMISSION_GROUP_USE, request.groupId())) {
+      // A client says this only once, so it counts even while the coordinator is unknown.
+      members.remove(request.groupId(), request.memberId());
+    }
     return enter(context, PERMISSION_GROUP_USE, request.groupId())
         .thenCompose(entered -> serve(context, request))
         .exceptionally(
@@ -162,7 +167,6 @@ final class ShareGroups {
     String name = request.groupId();
     var response = new ShareGroupHeartbeatResponseData().setMemberId(request.memberId());
     if (request.memberEpoch() == LEAVE_EPOCH) {
-      members.remove(name, request.memberId());
       return CompletableFuture.completedFuture(response.setMemberEpoch(LEAVE_EPOCH));
     }
     Member member = memberOf(context, request);
