@@ -45,8 +45,10 @@ METHOD = f"""\
 Records have {RECORD_BYTES} bytes, and each is synced. The load shares the machine with the brokers.
 
 - Connections and partitions run on one cluster of three brokers, with three replicas. Each load first warms the brokers and the client
-  for about {WARM_SECONDS_MAX} s, or until their JIT compilers are quiet. Memory is resident memory, including what earlier rows have left.
-- Each connection has one stream, and sends one record a batch to 16 partitions.
+  for about {WARM_SECONDS_MAX} s, or until their JIT compilers are quiet. On two cores they are still busy after that time.
+- Memory is resident memory, including what earlier rows have left.
+- Each connection has one stream, and sends one record a batch to 16 partitions. Each is a whole Java client with its own threads, so
+  1,000 of them and the brokers overload two cores.
 - Partitions get batches of 128 KiB in turn. [Idle partitions](../../broker-server/design/performance.md#idle-partitions) has a run with 50,000.
 - Each size of the log gets one new broker with {LOG_PARTITIONS} partitions, and no warm-up. The log is evicted from the page cache before each start
   and read."""
