@@ -70,17 +70,19 @@ class SegmentFaultsTest {
                 TopicConfig.newBuilder()
                     .setCompaction(Compaction.COMPACTION_ON)
                     .setCompactionMinAgeMs(0)));
-    write("key", "old");
-    write("key", "new");
+    // Two batches could be rolled into two segments.
+    write("key", "old", "new");
   }
 
-  private void write(String key, String value) {
-    Record.Builder record = Record.newBuilder().setValue(ByteString.copyFromUtf8(value));
+  private void write(String key, String... values) {
     ProduceRequest.Builder request = ProduceRequest.newBuilder().setTopic(TOPIC);
-    request
-        .getBatchBuilder()
-        .getRecordsBuilder()
-        .addRecords(key == null ? record : record.setKey(ByteString.copyFromUtf8(key)));
+    for (String value : values) {
+      Record.Builder record = Record.newBuilder().setValue(ByteString.copyFromUtf8(value));
+      request
+          .getBatchBuilder()
+          .getRecordsBuilder()
+          .addRecords(key == null ? record : record.setKey(ByteString.copyFromUtf8(key)));
+    }
     var unused =
         ProducerServiceGrpc.newBlockingStub(cluster.channel(1))
             .withDeadlineAfter(HANG)
