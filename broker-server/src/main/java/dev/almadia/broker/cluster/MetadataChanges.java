@@ -30,6 +30,11 @@ import org.jspecify.annotations.Nullable;
 public final class MetadataChanges {
   private static final long BUDGET_MS = 5000;
 
+  /**
+   * About a second of retries. An outdated plan of moves fails like a race, and must not wait long.
+   */
+  private static final int REMAKES_MAX = 12;
+
   private final ControlContext context;
   private final Router router;
   private final Forwarder forwarder;
@@ -59,6 +64,7 @@ public final class MetadataChanges {
     private final Hop hop;
     private final Caller caller;
     private final @Nullable Deadline deadline;
+    private int remakes;
 
     Steps(MetadataChange<Q, R> change, CallContext call) {
       this.change = change;
@@ -130,7 +136,7 @@ public final class MetadataChanges {
     @Override
     public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       return error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH
-          ? change.remakeOnRace()
+          ? change.remakeOnRace() && remakes++ < REMAKES_MAX
           : Retryable.is(error);
     }
   }
