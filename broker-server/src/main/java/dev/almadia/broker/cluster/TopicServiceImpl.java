@@ -75,6 +75,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   private final BrokerContext context;
   private final ControlParts.ServerFacts server;
   private final MetadataChanges changes;
+  private final KafkaAdminCalls brokers;
   private final ReplicaReports reports;
   private final PartitionVerifier verifier;
   private final PartitionTrims trims;
@@ -96,6 +97,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     this.compaction = compaction;
     this.context = parts.context();
     this.server = parts.facts();
+    this.brokers = new KafkaAdminCalls(parts);
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
     this.verifier = new PartitionVerifier(parts, reports, compaction.copies());
@@ -237,8 +239,11 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> out) {
     TopicImage before = context.image().topic(request.getTopic());
     long deletedId = before == null ? 0 : before.topicId();
-    Answers.sendWhenDone(
-        out,
+    boolean takesDeadLetters =
+        before != null
+            && context.image().queueGroups().values().stream()
+                .anyMatch(group -> group.getDeadLetterTopicId() == deletedId);
+    CompletableFuture<DeleteTopicResponse> deleted =
         changes.start(
             new MetadataChange<>(
                 TopicServiceGrpc.getDeleteTopicMethod(),
@@ -250,7 +255,13 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
                 (image, answer) -> {
                   TopicImage topic = image.topic(request.getTopic());
                   return topic == null || topic.topicId() != deletedId;
-                })));
+                }));
+    // A broker that has not heard of the deletion would still write dead letters to the topic.
+    Answers.sendWhenDone(
+        out,
+        takesDeadLetters
+            ? deleted.thenCompose(answer -> brokers.awaitPropagation().thenApply(known -> answer))
+            : deleted);
   }
 
   @Override
