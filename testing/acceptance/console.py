@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The web console in a real Chromium. This file starts the brokers; the scripts in browser/ drive the page.
 
-Needs Node 18 or newer, npm, and `chromium` on the PATH (or CHROMIUM=/path/to/it).
+Needs Node 18 or newer, npm, and `chromium-headless-shell` or `chromium` on the PATH (or CHROMIUM=/path/to/it).
 """
 
 import argparse
@@ -21,8 +21,10 @@ DEMO_EVENTS = 500
 
 
 def browser_settings(cluster: Cluster, args: argparse.Namespace) -> dict[str, Any]:
-    chromium = shutil.which(os.environ.get("CHROMIUM", "chromium"))
-    demand(chromium, "chromium is not on the PATH")
+    # Playwright's own headless mode is the shell. The full browser can stop drawing when it has no screen.
+    names = [os.environ["CHROMIUM"]] if "CHROMIUM" in os.environ else ["chromium-headless-shell", "chromium"]
+    chromium = next(filter(None, map(shutil.which, names)), None)
+    demand(chromium, f"{' or '.join(names)} must be on the PATH")
     install_js_tools("playwright-core")
     return {"chromium": chromium, "almadia": ALMADIA, "directory": str(cluster.directory), "keep": args.keep, "manual": args.screenshots}
 

@@ -136,6 +136,8 @@ class User {
   async #show(look) {
     await this.page.emulateMedia({ colorScheme: look.startsWith('dark') ? 'dark' : 'light' });
     await this.page.setViewportSize(look.endsWith('-400') ? NARROW : WIDE);
+    // The browser resizes later. After the next frame, audits see this size and the next resize cannot overlap.
+    await this.page.waitForFunction(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(() => drawn(true)))));
   }
 
   /** @param {string} name */
