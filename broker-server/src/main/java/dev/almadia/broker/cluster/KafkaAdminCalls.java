@@ -3,11 +3,7 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.log.LogSizes;
-import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.transport.grpc.Forwarder;
-import dev.almadia.internal.v1.AwaitAccessRequest;
-import dev.almadia.internal.v1.BrokerAccessServiceGrpc;
 import dev.almadia.internal.v1.FollowerReport;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.raft.core.config.GroupConfig;
@@ -26,12 +22,10 @@ import java.util.concurrent.CompletableFuture;
  * thread.
  */
 public final class KafkaAdminCalls {
-  private static final long PROPAGATION_MS = 1_000;
-
   private final BrokerContext context;
   private final DiskGuard disk;
   private final LogSizes sizes;
-  private final Forwarder forwarder;
+  private final MetadataChanges changes;
   private final ReplicaReports reports;
 
   /**
@@ -51,33 +45,14 @@ public final class KafkaAdminCalls {
   public KafkaAdminCalls(ControlParts parts) {
     context = parts.context();
     disk = parts.disk();
-    forwarder = parts.forwarder();
+    changes = new MetadataChanges(parts);
     sizes = new LogSizes(parts.partitions());
     reports = new ReplicaReports(parts);
   }
 
-  /**
-   * Completes when the other brokers have this broker's metadata, or after a second. Kafka's
-   * clients send their next request to any broker. Never fails.
-   */
+  /** Kafka's clients send their next request to any broker, so a change waits for all. */
   public CompletableFuture<?> awaitPropagation() {
-    MetadataImage image = context.image();
-    AwaitAccessRequest request =
-        AwaitAccessRequest.newBuilder().setRevision(image.revision()).build();
-    return Async.all(
-        image.brokers().keySet().stream()
-            .filter(id -> id != context.brokerId() && context.isReachable(id))
-            .map(
-                id ->
-                    forwarder
-                        .unary(
-                            Forwarder.Destination.of(id),
-                            BrokerAccessServiceGrpc.getAwaitAccessMethod(),
-                            request,
-                            Forwarder.Effect.READ,
-                            context.deadlineAfter(PROPAGATION_MS))
-                        .handle((answer, thrown) -> id))
-            .toList());
+    return changes.awaitPropagation();
   }
 
   /** The sizes of the local partition replicas, by Raft group. */

@@ -15,6 +15,8 @@ import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.AwaitAccessRequest;
+import dev.almadia.internal.v1.BrokerAccessServiceGrpc;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Context;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MetadataChanges {
   private static final long BUDGET_MS = 5000;
+  private static final long PROPAGATION_MS = 1_000;
 
   /**
    * About a second of retries. An outdated plan of moves fails like a race, and must not wait long.
@@ -57,6 +60,29 @@ public final class MetadataChanges {
         Context.current().fork(),
         RetryBudget.of(context, Context.current().getDeadline(), BUDGET_MS),
         new Steps<>(change, call));
+  }
+
+  /**
+   * Completes when the other brokers have this broker's metadata, or after a second. Never fails.
+   */
+  public CompletableFuture<?> awaitPropagation() {
+    MetadataImage image = context.image();
+    AwaitAccessRequest request =
+        AwaitAccessRequest.newBuilder().setRevision(image.revision()).build();
+    return Async.all(
+        image.brokers().keySet().stream()
+            .filter(id -> id != context.brokerId() && context.isReachable(id))
+            .map(
+                id ->
+                    forwarder
+                        .unary(
+                            Forwarder.Destination.of(id),
+                            BrokerAccessServiceGrpc.getAwaitAccessMethod(),
+                            request,
+                            Forwarder.Effect.READ,
+                            context.deadlineAfter(PROPAGATION_MS))
+                        .handle((answer, thrown) -> id))
+            .toList());
   }
 
   private final class Steps<Q, R> implements LeaderCall.Steps<R> {

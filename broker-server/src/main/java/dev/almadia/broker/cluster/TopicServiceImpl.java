@@ -75,7 +75,6 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   private final BrokerContext context;
   private final ControlParts.ServerFacts server;
   private final MetadataChanges changes;
-  private final KafkaAdminCalls brokers;
   private final ReplicaReports reports;
   private final PartitionVerifier verifier;
   private final PartitionTrims trims;
@@ -97,7 +96,6 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     this.compaction = compaction;
     this.context = parts.context();
     this.server = parts.facts();
-    this.brokers = new KafkaAdminCalls(parts);
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
     this.verifier = new PartitionVerifier(parts, reports, compaction.copies());
@@ -260,7 +258,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     Answers.sendWhenDone(
         out,
         takesDeadLetters
-            ? deleted.thenCompose(answer -> brokers.awaitPropagation().thenApply(known -> answer))
+            ? deleted.thenCompose(answer -> changes.awaitPropagation().thenApply(known -> answer))
             : deleted);
   }
 

@@ -2,7 +2,6 @@
 package dev.almadia.broker.queue;
 
 import dev.almadia.broker.cluster.ControlParts;
-import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.cluster.MetadataChange;
 import dev.almadia.broker.cluster.MetadataChanges;
 import dev.almadia.broker.core.BrokerException;
@@ -60,14 +59,12 @@ final class QueueAdmin {
 
   private final BrokerContext broker;
   private final MetadataChanges changes;
-  private final KafkaAdminCalls brokers;
   private final QueueLookup lookup;
   private final PositionLookup positions;
 
   QueueAdmin(ControlParts parts, QueueLookup lookup, PositionLookup positions) {
     this.broker = parts.context();
     this.changes = new MetadataChanges(parts);
-    this.brokers = new KafkaAdminCalls(parts);
     this.lookup = lookup;
     this.positions = positions;
   }
@@ -381,7 +378,7 @@ final class QueueAdmin {
                   !hasEtag,
                   answer,
                   (image, answered) -> true))
-          .thenCompose(answered -> brokers.awaitPropagation().thenApply(known -> answered));
+          .thenCompose(answered -> changes.awaitPropagation().thenApply(known -> answered));
     } finally {
       context.detach(before);
     }
