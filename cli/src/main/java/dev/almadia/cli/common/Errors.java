@@ -141,7 +141,7 @@ public final class Errors {
   }
 
   private static String whatNow(AlmadiaException e) {
-    if (isAboutCredentials(e)) {
+    if (isAboutCredentials(e) || isMissingBackup(e)) {
       return "";
     }
     if (isRefusedByTopic(e)) {
@@ -165,6 +165,11 @@ public final class Errors {
       case DEADLINE_EXCEEDED -> "try again, with a longer --timeout or another --server";
       default -> "";
     };
+  }
+
+  /** The source of a restore is not in the object store. Creating that topic would not help. */
+  private static boolean isMissingBackup(AlmadiaException e) {
+    return e.reason().equals("TOPIC_NOT_FOUND") && e.operation().endsWith("CreateTopic");
   }
 
   /** A record that is too large for its topic alone, and not for every one. */

@@ -53,8 +53,9 @@ class TieringCommandsTest {
     assertThat(out("partitions verify orders --store")).containsPattern("0 +yes");
     assertThat(out("topics create copy --restore-from orders")).containsPattern("copy +1 +3 ");
     assertThat(out("consume copy -O start:end -f %o=%v,")).isEqualTo("0=1,1=2,2=3,");
-    run("topics create other --restore-from absent")
-        .refuses(ExitCode.NOT_FOUND, "no records of topic");
+    var absent = run("topics create other --restore-from absent");
+    absent.refuses(ExitCode.NOT_FOUND, "no records of topic");
+    assertThat(absent.err()).doesNotContain("create it");
     run("cluster restore --from absent").refuses(ExitCode.USAGE, "no catalog of that cluster");
   }
 }
