@@ -13,6 +13,7 @@ public final class FaultKinds {
               NetworkFaults.all(),
               DiskFaults.all(),
               MachineFaults.all(),
+              StoreFaults.all(),
               AdminOperations.all(),
               SecurityFaults.all())
           .flatMap(List::stream)

@@ -24,6 +24,7 @@ public final class Recovery {
   public static void restore(Site site) {
     List<Runnable> steps = new ArrayList<>();
     steps.add(site.network()::heal);
+    site.storeServer().ifPresent(server -> steps.add(server::heal));
     for (int broker : site.brokers()) {
       steps.add(() -> site.thaw(broker));
       steps.add(site.disk(broker)::heal);

@@ -47,6 +47,10 @@ public final class ChaosRun {
       return chosen().stream().flatMap(kind -> kind.brokerSettings().stream()).toList();
     }
 
+    public boolean needsObjectStore() {
+      return chosen().stream().anyMatch(WorkloadKind::needsObjectStore);
+    }
+
     private List<WorkloadKind> chosen() {
       return Named.chosen(plan.workloads(), workloads, WorkloadKind::name);
     }

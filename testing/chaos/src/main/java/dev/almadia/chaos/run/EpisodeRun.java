@@ -106,6 +106,7 @@ final class EpisodeRun {
           new WorkloadContext(
               addresses,
               options,
+              SiteClients.options(stage.site(), Certificates.ADMIN),
               stage.site().brokers().stream().map(stage.site()::kafkaAddress).toList(),
               stage.site().brokers().stream().map(stage.site()::disk).toList(),
               prefix() + kind.name() + "-",

@@ -5,12 +5,16 @@ import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.ReplicaDigest;
 import dev.almadia.v1.Topic;
+import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Asks the brokers to compare all replicas entry by entry, after writes have stopped. */
+/**
+ * Asks the brokers to compare all replicas entry by entry, and to check uploaded objects, after
+ * writes have stopped.
+ */
 final class ReplicaComparison {
   private static final Duration CALL = Duration.ofSeconds(10);
 
@@ -40,10 +44,16 @@ final class ReplicaComparison {
   }
 
   private String problemOf(String topic, int partition) throws InterruptedException {
+    VerifyPartitionRequest request =
+        VerifyPartitionRequest.newBuilder()
+            .setTopic(topic)
+            .setPartition(partition)
+            .setReadsObjects(true)
+            .build();
     String problem = "";
     for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
       try {
-        VerifyPartitionResponse answer = admin.verifyPartition(topic, partition, CALL);
+        VerifyPartitionResponse answer = admin.verifyPartition(request, CALL);
         if (answer.getEqual()) {
           return "";
         }

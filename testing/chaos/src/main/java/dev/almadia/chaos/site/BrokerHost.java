@@ -11,7 +11,7 @@ import java.util.Map;
  * @param environment variables needed for fault injection
  */
 record BrokerHost(
-    BrokerProcess process,
+    ServerProcess process,
     Disk disk,
     Machine machine,
     List<String> entry,

@@ -25,17 +25,27 @@ final class BrokerHosts {
     library = FaultLibrary.compile(scratch);
   }
 
+  /** Makes the directory of the object store. */
+  Path makeStoreDirectory() throws IOException {
+    Path place = spec.directory().resolve("objects");
+    claim(place);
+    return Files.createDirectory(place);
+  }
+
+  private void claim(Path path) {
+    if (Files.exists(path)) {
+      throw new SiteException(path + " exists; choose another directory, or remove it");
+    }
+    if (!spec.keepData()) {
+      cleanupLog.note(new HostResource(HostResource.Kind.FILES, path.toString()));
+    }
+  }
+
   BrokerHost make(int broker) throws IOException {
     Path place = spec.directory().resolve("broker-" + broker);
     Path image = spec.directory().resolve("broker-" + broker + ".disk");
-    for (Path path : List.of(place, image)) {
-      if (Files.exists(path)) {
-        throw new SiteException(path + " exists; choose another directory, or remove it");
-      }
-      if (!spec.keepData()) {
-        cleanupLog.note(new HostResource(HostResource.Kind.FILES, path.toString()));
-      }
-    }
+    claim(place);
+    claim(image);
     Files.createDirectory(place);
     Volume volume = volumeMissing.isPresent() ? null : Volume.create(cleanupLog, image, place);
     Path data = Files.createDirectory(place.resolve("data"));
@@ -43,7 +53,8 @@ final class BrokerHosts {
     Optional<ControlGroup> group =
         ControlGroup.create(cleanupLog, "almadia-chaos-" + cleanupLog.name() + "-" + broker);
     return new BrokerHost(
-        new BrokerProcess(broker, spec.directory().resolve("broker-" + broker + ".log")),
+        new ServerProcess(
+            "broker " + broker, spec.directory().resolve("broker-" + broker + ".log")),
         new LocalDisk(data, page, library.missing(), volume, volumeMissing),
         new LocalMachine(page, library.missing(), group),
         group.map(ControlGroup::entry).orElse(List.of()),

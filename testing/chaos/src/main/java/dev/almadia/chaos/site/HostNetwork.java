@@ -21,6 +21,9 @@ interface HostNetwork extends Network, AutoCloseable {
   /** Where this process asks how it is; cuts between brokers and clients may not hold for it. */
   String httpAddress(int broker);
 
+  /** The address at which brokers reach this process. */
+  String clientsHost();
+
   /** Flags of {@code almadia server} for its addresses. */
   List<String> flags(int broker);
 

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs brokers on this machine, with addresses from a {@link HostNetwork}. Every resource is listed
@@ -27,10 +28,17 @@ final class LocalSite implements Site {
   private final BrokerHosts maker;
   private final SortedMap<Integer, BrokerHost> hosts = new ConcurrentSkipListMap<>();
 
-  /** The flags with which each broker finds the cluster and proves its identity. */
+  /**
+   * The flags with which each broker finds the cluster and the object store, and proves its
+   * identity.
+   */
   private final Map<Integer, List<String>> membership = new HashMap<>();
 
   private final Map<Integer, Long> processIds = new HashMap<>();
+
+  // Set before the first broker is made.
+  private volatile @Nullable StoreServer storeServer;
+  private volatile List<String> storeSettings = List.of();
 
   LocalSite(SiteSpec spec, CleanupLog cleanupLog, HostNetwork network, BrokerHosts maker) {
     this.spec = spec;
@@ -41,6 +49,9 @@ final class LocalSite implements Site {
 
   /** Makes the brokers that form the cluster; none runs yet. */
   void found() {
+    if (spec.hasObjectStore()) {
+      makeObjectStore();
+    }
     List<Integer> ids = IntStream.rangeClosed(1, spec.brokers()).boxed().toList();
     ids.forEach(network::add);
     String all =
@@ -48,6 +59,20 @@ final class LocalSite implements Site {
             .map(id -> id + "=" + network.internalAddress(id))
             .collect(Collectors.joining(","));
     ids.forEach(id -> addHost(id, List.of("--initial-brokers", all)));
+  }
+
+  private void makeObjectStore() {
+    try {
+      Path directory = maker.makeStoreDirectory();
+      if (StoreServer.isInstalled()) {
+        storeServer =
+            new StoreServer(cleanupLog, directory, spec.directory().resolve("objects.log"));
+      } else {
+        storeSettings = List.of("object-store=file:" + directory);
+      }
+    } catch (IOException e) {
+      throw new SiteException("cannot make the object store", e);
+    }
   }
 
   private void addHost(int broker, List<String> flags) {
@@ -62,6 +87,9 @@ final class LocalSite implements Site {
           .ifPresent(
               issuer ->
                   all.addAll(List.of("--certs", issuer.issueBroker(broker, names).toString())));
+      StoreServer server = storeServer;
+      (server == null ? storeSettings : server.add(broker, network.clientsHost()))
+          .forEach(setting -> all.addAll(List.of("--set", setting)));
       membership.put(broker, all);
     } catch (IOException e) {
       throw new SiteException("cannot make the disk of broker " + broker, e);
@@ -124,6 +152,12 @@ final class LocalSite implements Site {
   }
 
   @Override
+  public void startAll() {
+    brokers().stream().filter(broker -> !isRunning(broker)).forEach(this::start);
+    storeServer().ifPresent(StoreServer::start);
+  }
+
+  @Override
   public void kill(int broker) {
     host(broker).process().kill();
   }
@@ -175,6 +209,11 @@ final class LocalSite implements Site {
   }
 
   @Override
+  public Optional<StoreServer> storeServer() {
+    return Optional.ofNullable(storeServer);
+  }
+
+  @Override
   public Disk disk(int broker) {
     return host(broker).disk();
   }
@@ -196,6 +235,7 @@ final class LocalSite implements Site {
   public synchronized void close() {
     // All at once, before the cleanup log waits for each.
     hosts.values().forEach(host -> host.process().beginKill());
+    storeServer().ifPresent(StoreServer::close);
     network.close();
     cleanupLog.close();
   }

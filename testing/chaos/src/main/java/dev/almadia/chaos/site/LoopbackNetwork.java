@@ -3,24 +3,13 @@ package dev.almadia.chaos.site;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 
 /** Runs all brokers on 127.0.0.1. Every connection goes through a {@link Proxy}. */
 final class LoopbackNetwork implements HostNetwork {
-  /**
-   * Below the ports that systems give to outgoing connections: one of those could else take that of
-   * a broker that is down.
-   */
-  private static final int PORT_MIN = 15_000;
-
-  private static final int PORT_MAX = 32_000;
-  private static final int ATTEMPTS = 1_000;
-
   /** Holds a broker's ports and those of its proxies. */
   private record Ports(
       int open,
@@ -53,38 +42,23 @@ final class LoopbackNetwork implements HostNetwork {
       ports.put(
           broker,
           new Ports(
-              portOf(open),
-              portOf(internal),
-              portOf(openBefore),
-              portOf(internalBefore),
-              portOf(http),
-              portOf(kafka),
-              portOf(kafkaBefore)));
-      proxy.open(kafkaBefore, broker, portOf(kafka), port -> CLIENTS);
-      proxy.open(openBefore, broker, portOf(open), port -> CLIENTS);
-      proxy.open(internalBefore, broker, portOf(internal), owners::ownerOf);
+              FreePorts.of(open),
+              FreePorts.of(internal),
+              FreePorts.of(openBefore),
+              FreePorts.of(internalBefore),
+              FreePorts.of(http),
+              FreePorts.of(kafka),
+              FreePorts.of(kafkaBefore)));
+      proxy.open(kafkaBefore, broker, FreePorts.of(kafka), port -> CLIENTS);
+      proxy.open(openBefore, broker, FreePorts.of(open), port -> CLIENTS);
+      proxy.open(internalBefore, broker, FreePorts.of(internal), owners::ownerOf);
     } catch (IOException e) {
       throw new SiteException("no ports for broker " + broker, e);
     }
   }
 
   private static ServerSocketChannel bind() throws IOException {
-    IOException last = new IOException("none tried");
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-      ServerSocketChannel channel = ServerSocketChannel.open();
-      int port = ThreadLocalRandom.current().nextInt(PORT_MIN, PORT_MAX);
-      try {
-        return channel.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1_000);
-      } catch (IOException e) {
-        channel.close();
-        last = e;
-      }
-    }
-    throw last;
-  }
-
-  private static int portOf(ServerSocketChannel channel) throws IOException {
-    return ((InetSocketAddress) channel.getLocalAddress()).getPort();
+    return FreePorts.bind(InetAddress.getLoopbackAddress());
   }
 
   private Ports ports(int broker) {
@@ -108,6 +82,11 @@ final class LoopbackNetwork implements HostNetwork {
   @Override
   public String internalAddress(int broker) {
     return at(ports(broker).internalBefore());
+  }
+
+  @Override
+  public String clientsHost() {
+    return "127.0.0.1";
   }
 
   private static String at(int port) {

@@ -184,6 +184,11 @@ final class NamespaceNetwork implements HostNetwork {
   }
 
   @Override
+  public String clientsHost() {
+    return host(CLIENTS);
+  }
+
+  @Override
   public List<String> flags(int broker) {
     return List.of(
         "--listen",

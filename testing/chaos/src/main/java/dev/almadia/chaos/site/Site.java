@@ -32,14 +32,8 @@ public interface Site extends AutoCloseable {
   /** Starts a stopped broker on its existing directory. Does not wait for readiness. */
   void start(int broker);
 
-  /** Starts all that do not run. */
-  default void startAll() {
-    for (int broker : brokers()) {
-      if (!isRunning(broker)) {
-        start(broker);
-      }
-    }
-  }
+  /** Starts all brokers that do not run, and the object store's server. */
+  void startAll();
 
   /** SIGKILL; returns when the process is gone. */
   void kill(int broker);
@@ -74,6 +68,9 @@ public interface Site extends AutoCloseable {
 
   /** The certificates; empty if the cluster runs without security. */
   Optional<Certificates> certificates();
+
+  /** The S3 server; empty if the brokers have no object store, or only a directory. */
+  Optional<StoreServer> storeServer();
 
   Disk disk(int broker);
 

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param environment additional environment variables for the brokers
  * @param keepData whether to keep their data for diagnosis
  * @param certificates null for a cluster without security
+ * @param hasObjectStore whether the brokers share an object store
  */
 public record SiteSpec(
     int brokers,
@@ -22,7 +23,8 @@ public record SiteSpec(
     List<String> command,
     Map<String, String> environment,
     boolean keepData,
-    @Nullable Certificates certificates) {
+    @Nullable Certificates certificates,
+    boolean hasObjectStore) {
   public SiteSpec {
     if (brokers < 1 || brokers > Site.BROKERS_MAX) {
       throw new IllegalArgumentException("brokers: 1 to " + Site.BROKERS_MAX + ", not " + brokers);
@@ -37,6 +39,6 @@ public record SiteSpec(
 
   /** Without more environment; the data does not stay. */
   public static SiteSpec of(int brokers, Path directory, List<String> command) {
-    return new SiteSpec(brokers, directory, command, Map.of(), false, null);
+    return new SiteSpec(brokers, directory, command, Map.of(), false, null, false);
   }
 }

@@ -18,7 +18,7 @@ final class CompactionWorkload implements Workload {
   private static final int PARTITIONS = 2;
   private static final int CALLS_MIN = 20;
   private static final Duration CALL = Duration.ofSeconds(10);
-  private static final TopicConfig CONFIG =
+  static final TopicConfig CONFIG =
       TopicConfig.newBuilder()
           .setCompaction(Compaction.COMPACTION_ON)
           .setCompactionMinAgeMs(0)

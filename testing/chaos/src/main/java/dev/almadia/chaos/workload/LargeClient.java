@@ -1,24 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
-import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.client.Batches;
 import dev.almadia.history.PartitionId;
-import dev.almadia.history.Produce;
-import dev.almadia.history.Recorder;
-import dev.almadia.history.Value;
 import dev.almadia.v1.DeleteTopicRequest;
-import dev.almadia.v1.ProduceRequest;
-import dev.almadia.v1.Record;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +26,6 @@ final class LargeClient {
   /** A little below the size from which the store keeps a payload in a payload file. */
   private static final int BATCH_BYTES_MIN = 24 << 10;
 
-  private static final Duration DEADLINE = Duration.ofSeconds(10);
   private static final long RETRY_MILLIS = 200;
 
   /**
@@ -113,39 +102,11 @@ final class LargeClient {
   }
 
   private long write(PartitionId to) {
-    List<Value> values = new ArrayList<>();
-    List<Record> records = new ArrayList<>();
-    for (int bytes : drawValueSizes(random)) {
-      Value value = new Value(calls.number(), ++sequence, to.topicId());
-      values.add(value);
-      records.add(
-          Record.newBuilder()
-              .setValue(UnsafeByteOperations.unsafeWrap(value.encode(bytes)))
-              .build());
-    }
-    ProduceRequest request =
-        ProduceRequest.newBuilder()
-            .setTopic(to.topic())
-            .setPartition(0)
-            .setBatch(Batches.of(records))
-            .build();
-    Recorder.Begun<Produce> begun =
-        calls.begin(call -> Produce.begun(call, to, values, Produce.Sending.ONCE));
-    try {
-      long offset =
-          calls.client().produceOnce(request, DEADLINE).join().getResults(0).getFirstOffset();
-      begun.complete(produce -> produce.applied(offset));
-    } catch (CompletionException e) {
-      AlmadiaException failure = SteadyWriters.of(e);
-      if (failure.reason().endsWith("_TOO_LARGE")) {
-        throw new IllegalStateException(
-            "a batch within the limits was refused: " + failure.getMessage(), e);
-      }
-      begun.complete(produce -> SteadyWriters.failed(produce, failure));
-      ClientThreads.pause(RETRY_MILLIS);
-    }
-    unreadBytes += request.getSerializedSize();
-    return request.getSerializedSize();
+    List<Integer> sizes = drawValueSizes(random);
+    long bytes = calls.produce(to, sequence + 1, sizes);
+    sequence += sizes.size();
+    unreadBytes += bytes;
+    return bytes;
   }
 
   /** One batch in eight is the largest that brokers take. The others are mostly much smaller. */

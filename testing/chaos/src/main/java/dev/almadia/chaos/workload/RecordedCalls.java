@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.workload;
 
+import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.Batches;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Reader;
 import dev.almadia.history.Admin;
@@ -11,6 +13,7 @@ import dev.almadia.history.FinalRead;
 import dev.almadia.history.Operation;
 import dev.almadia.history.Outcome;
 import dev.almadia.history.PartitionId;
+import dev.almadia.history.Produce;
 import dev.almadia.history.Recorder;
 import dev.almadia.history.Resolve;
 import dev.almadia.history.Seen;
@@ -20,11 +23,15 @@ import dev.almadia.v1.Earliest;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.Record;
 import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TrimPartitionRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /**
@@ -36,6 +43,11 @@ import java.util.function.Function;
 record RecordedCalls(AlmadiaClient client, Recorder recorder, int number, long session) {
   private static final int FETCH_BYTES = 3 << 20;
   private static final int FETCH_WAIT_MILLIS = 1_000;
+  private static final Duration DEADLINE = Duration.ofSeconds(10);
+  private static final long RETRY_MILLIS = 200;
+
+  /** The records of a partition from its start. */
+  record Contents(long logStart, List<Seen> records) {}
 
   <T extends Operation> Recorder.Begun<T> begin(Function<Call, T> operation) {
     return recorder.begin(number, session, operation);
@@ -51,6 +63,41 @@ record RecordedCalls(AlmadiaClient client, Recorder recorder, int number, long s
       }
       return client.admin().getTopic(wanted.getTopic());
     }
+  }
+
+  /** Sends one batch with values of these sizes once, and returns its bytes, even if it fails. */
+  long produce(PartitionId to, long firstSequence, List<Integer> sizes) {
+    List<Value> values = new ArrayList<>();
+    List<Record> records = new ArrayList<>();
+    for (int bytes : sizes) {
+      Value value = new Value(number, firstSequence + values.size(), to.topicId());
+      values.add(value);
+      records.add(
+          Record.newBuilder()
+              .setValue(UnsafeByteOperations.unsafeWrap(value.encode(bytes)))
+              .build());
+    }
+    ProduceRequest request =
+        ProduceRequest.newBuilder()
+            .setTopic(to.topic())
+            .setPartition(to.partition())
+            .setBatch(Batches.of(records))
+            .build();
+    Recorder.Begun<Produce> begun =
+        begin(call -> Produce.begun(call, to, values, Produce.Sending.ONCE));
+    try {
+      long offset = client.produceOnce(request, DEADLINE).join().getResults(0).getFirstOffset();
+      begun.complete(produce -> produce.applied(offset));
+    } catch (CompletionException e) {
+      AlmadiaException failure = SteadyWriters.of(e);
+      if (failure.reason().endsWith("_TOO_LARGE")) {
+        throw new IllegalStateException(
+            "a batch within the limits was refused: " + failure.getMessage(), e);
+      }
+      begun.complete(produce -> SteadyWriters.failed(produce, failure));
+      ClientThreads.pause(RETRY_MILLIS);
+    }
+    return request.getSerializedSize();
   }
 
   void trim(PartitionId partition, long beforeOffset) {
@@ -90,6 +137,13 @@ record RecordedCalls(AlmadiaClient client, Recorder recorder, int number, long s
   long readAll(PartitionId partition) {
     Recorder.Begun<FinalRead> begun = begin(call -> FinalRead.begun(call, partition));
     long end = end(partition);
+    Contents all = fetchUpTo(partition, end);
+    begun.complete(read -> read.answered(all.logStart(), end, all.records()));
+    return end;
+  }
+
+  /** Reads a partition from its start, and records nothing. */
+  Contents fetchUpTo(PartitionId partition, long end) {
     FetchRequest.Builder request =
         FetchRequest.newBuilder()
             .setTopic(partition.topic())
@@ -111,8 +165,7 @@ record RecordedCalls(AlmadiaClient client, Recorder recorder, int number, long s
                   request.setPosition(Position.newBuilder().setOffset(page.nextOffset())).build());
       records.addAll(seen(page.records()));
     }
-    begun.complete(read -> read.answered(logStart, end, records));
-    return end;
+    return new Contents(logStart, records);
   }
 
   static List<Seen> seen(List<ReadRecord> records) {

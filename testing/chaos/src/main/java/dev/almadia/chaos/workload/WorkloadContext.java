@@ -13,6 +13,7 @@ import java.util.TreeMap;
  *
  * @param addresses all brokers by id, {@code host:port}
  * @param options the same brokers, and the credentials
+ * @param adminOptions the same with the credentials of an administrator
  * @param kafkaAddresses the Kafka ports of the same brokers
  * @param disks the disks of the same brokers
  * @param prefix starts the names of its topics and groups, to keep workloads apart
@@ -22,6 +23,7 @@ import java.util.TreeMap;
 public record WorkloadContext(
     SortedMap<Integer, String> addresses,
     ClientOptions options,
+    ClientOptions adminOptions,
     List<String> kafkaAddresses,
     List<Disk> disks,
     String prefix,

@@ -13,6 +13,9 @@ public interface WorkloadKind {
   /** The settings that it needs on all brokers, each as {@code name=value}. */
   List<String> brokerSettings();
 
+  /** Whether the brokers need an object store for it. */
+  boolean needsObjectStore();
+
   /** A load that has not begun. */
   Workload create(WorkloadContext context);
 }

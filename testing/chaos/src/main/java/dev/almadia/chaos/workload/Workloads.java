@@ -17,6 +17,7 @@ import java.util.function.Function;
  * measurements.
  */
 public final class Workloads {
+  private static final String TIERING = "tiering";
   private static final long MINUTE_MILLIS = 60_000;
 
   /** The pause of a transactional client at a rate of 1. There are twelve such clients. */
@@ -73,6 +74,12 @@ public final class Workloads {
               List.of(),
               CompactionWorkload::new),
           new Kind(
+              TIERING,
+              "a log and a table that are kept only in the object store, trimmed and restored",
+              // The sweep must delete objects within an episode.
+              List.of("object-keep-ms=10000"),
+              TieringWorkload::new),
+          new Kind(
               "transactions",
               "a bank, an exactly-once pipeline and other transactions, some abandoned or fenced",
               // As in the simulator: abandoned transactions must expire within an episode.
@@ -108,6 +115,11 @@ public final class Workloads {
       List<String> brokerSettings,
       Function<WorkloadContext, Workload> maker)
       implements WorkloadKind {
+    @Override
+    public boolean needsObjectStore() {
+      return name.equals(TIERING);
+    }
+
     @Override
     public Workload create(WorkloadContext context) {
       return maker.apply(context);

@@ -55,11 +55,18 @@ class MinimumsTest {
 
   @Test
   void largeValuesProveNothingWithoutPayloadFiles() {
-    WorkloadContext context =
-        new WorkloadContext(
-            new TreeMap<>(), ClientOptions.of("127.0.0.1:1"), List.of(), List.of(), "", 1, 1);
-
-    assertThat(new LargeWorkload(context).tooLittle())
+    assertThat(new LargeWorkload(unusedContext()).tooLittle())
         .contains("payload files written: 0, but at least 1 must be");
+  }
+
+  @Test
+  void tieringProvesNothingWithoutReadsFromTheStore() {
+    assertThat(new TieringWorkload(unusedContext()).tooLittle())
+        .contains("reads from the store: 0, but at least 3 must be");
+  }
+
+  private static WorkloadContext unusedContext() {
+    ClientOptions nobody = ClientOptions.of("127.0.0.1:1");
+    return new WorkloadContext(new TreeMap<>(), nobody, nobody, List.of(), List.of(), "", 1, 1);
   }
 }

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -73,7 +74,10 @@ final class ChaosListCommand extends ConsoleCommand {
     JsonArray faults = new JsonArray();
     Path directory = Files.createTempDirectory("almadia-chaos-");
     List<String> command = BrokerCommandLine.get();
-    try (Site site = Sites.open(SiteSpec.of(BROKERS, directory, command))) {
+    SiteSpec spec =
+        new SiteSpec(
+            BROKERS, directory, command, Map.of(), false, null, /* hasObjectStore= */ true);
+    try (Site site = Sites.open(spec)) {
       for (FaultKind kind : FaultKinds.all()) {
         String missing = kind.missing(site).orElse("");
         JsonObject item = item(kind.name(), kind.text());

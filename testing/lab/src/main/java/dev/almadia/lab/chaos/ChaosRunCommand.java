@@ -172,7 +172,8 @@ final class ChaosRunCommand extends ConsoleCommand {
             command,
             Map.of(),
             keep,
-            secure ? new SiteCertificates(place.resolve("certs")) : null);
+            secure ? new SiteCertificates(place.resolve("certs")) : null,
+            order.needsObjectStore());
     try (Site site = Sites.open(spec)) {
       console.say("chaos: " + site.text());
       ChaosReport report = new ChaosRun(order, site, console::say).run(this::write);

@@ -9,17 +9,17 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One broker: at most one process at a time. Any thread. */
-final class BrokerProcess {
+/** One broker or object store: at most one process at a time. Any thread. */
+final class ServerProcess {
   /** A killed process is gone at once, unless its disk hangs. */
   private static final Duration KILL_MAX = Duration.ofSeconds(60);
 
-  private final int broker;
+  private final String name;
   private final Path log;
   private @Nullable Process process;
 
-  BrokerProcess(int broker, Path log) {
-    this.broker = broker;
+  ServerProcess(String name, Path log) {
+    this.name = name;
     this.log = log;
   }
 
@@ -33,7 +33,7 @@ final class BrokerProcess {
 
   synchronized Process start(List<String> command, Map<String, String> environment) {
     if (isRunning()) {
-      throw new IllegalStateException("broker " + broker + " runs already");
+      throw new IllegalStateException(name + " runs already");
     }
     ProcessBuilder builder =
         new ProcessBuilder(command)
@@ -46,7 +46,7 @@ final class BrokerProcess {
       process = begun;
       return begun;
     } catch (IOException e) {
-      throw new SiteException("cannot start broker " + broker, e);
+      throw new SiteException("cannot start " + name, e);
     }
   }
 
@@ -61,7 +61,7 @@ final class BrokerProcess {
     beginKill();
     if (!awaitEnd(KILL_MAX)) {
       throw new SiteException(
-          "broker " + broker + " is killed, but has not gone after " + KILL_MAX.toSeconds() + " s");
+          name + " is killed, but has not gone after " + KILL_MAX.toSeconds() + " s");
     }
   }
 
@@ -80,10 +80,10 @@ final class BrokerProcess {
   }
 
   /** STOP or CONT; nothing if it does not run. */
-  synchronized void signal(String name) {
+  synchronized void signal(String signal) {
     if (process != null && process.isAlive()) {
       // It may have ended since.
-      boolean unused = Shell.succeeds("sh", "-c", "kill -" + name + " " + process.pid());
+      boolean unused = Shell.succeeds("sh", "-c", "kill -" + signal + " " + process.pid());
     }
   }
 
