@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.KeyFactory;
+import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
@@ -30,6 +32,12 @@ public final class Pem {
   private static final int OCTET_STRING = 0x04;
   private static final byte[] VERSION_ZERO = {2, 1, 0};
   private static final byte[] VERSION_THREE = {2, 1, 3};
+
+  /**
+   * A digest of the last keys that were a pair. Callers read the same files again and again to
+   * notice renewals, and a signature takes milliseconds.
+   */
+  private static final AtomicReference<byte[]> CHECKED_PAIR = new AtomicReference<>(new byte[0]);
 
   private Pem() {}
 
@@ -112,6 +120,12 @@ public final class Pem {
 
   private static void checkPair(PrivateKey key, PublicKey publicKey)
       throws GeneralSecurityException {
+    MessageDigest digest = MessageDigest.getInstance("SHA-256");
+    digest.update(publicKey.getEncoded());
+    byte[] pair = digest.digest(key.getEncoded());
+    if (MessageDigest.isEqual(pair, CHECKED_PAIR.get())) {
+      return;
+    }
     Signature signature =
         Signature.getInstance(
             switch (key.getAlgorithm()) {
@@ -127,6 +141,7 @@ public final class Pem {
     if (!signature.verify(signed)) {
       throw new InvalidKeyException("the keys are not a pair");
     }
+    CHECKED_PAIR.set(pair);
   }
 
   /**
