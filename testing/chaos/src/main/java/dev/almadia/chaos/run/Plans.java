@@ -17,6 +17,14 @@ public final class Plans {
   private static final int RATE = 300;
   private static final int CLIENT_RATE = 40;
 
+  /**
+   * The rates of the plans that the checks run. Two slow cores must serve all workloads with TLS in
+   * time, or a run ends before its first fault.
+   */
+  private static final int CHECK_RATE = 50;
+
+  private static final int CHECK_CLIENT_RATE = 8;
+
   private static final List<ChaosPlan> ALL =
       List.of(
           new ChaosPlan(
@@ -34,7 +42,7 @@ public final class Plans {
               0),
           new ChaosPlan(
               "gate",
-              "under three minutes: a kill, a power loss and three faults that the seed draws",
+              "about four minutes: a kill, a power loss and three faults that the seed draws",
               3,
               List.of(
                   "kill-leader",
@@ -53,8 +61,8 @@ public final class Plans {
               60,
               1,
               0,
-              RATE / 3,
-              CLIENT_RATE / 2,
+              CHECK_RATE,
+              CHECK_CLIENT_RATE,
               5),
           new ChaosPlan(
               "ci",
@@ -77,8 +85,8 @@ public final class Plans {
               45,
               1,
               0,
-              RATE,
-              CLIENT_RATE,
+              CHECK_RATE,
+              CHECK_CLIENT_RATE,
               0),
           new ChaosPlan(
               "each",
