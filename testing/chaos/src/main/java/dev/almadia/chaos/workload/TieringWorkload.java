@@ -37,7 +37,7 @@ final class TieringWorkload implements Workload {
   private static final String STORE_READS = "reads from the store";
   private static final int STORE_READS_MIN = 3;
   private static final int WRITES_MIN = 20;
-  private static final int KEPT_RECORDS = 300;
+  private static final int KEPT_RECORDS = 50;
   private static final int VALUE_BYTES_MIN = 100;
   private static final int VALUE_BYTES_MAX = 4_000;
   private static final long READ_PAUSE_MILLIS = 1_000;
@@ -130,7 +130,8 @@ final class TieringWorkload implements Workload {
       }
     } catch (AlmadiaException e) {
       // Faults make any call fail. A lasting failure also fails the final read.
-      counts.merge("reads failed with " + e.reason(), 1L, Long::sum);
+      String why = e.reason().isEmpty() ? e.code().name() : e.reason();
+      counts.merge("reads failed with " + why, 1L, Long::sum);
     }
     ClientThreads.pause(READ_PAUSE_MILLIS);
   }
