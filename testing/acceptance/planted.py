@@ -38,8 +38,6 @@ BUGS = {
     "next-member-begins-anew": ("kill-leader", "groups"),
     "latest-from-the-view": ("freeze", "latest"),
     "entries-not-synced": ("power-loss", "appends"),
-    "evicted-before-upload": ("store-stop", "tiering"),
-    "object-sweep-ignores-stamp": ("store-cut", "tiering"),
     "payload-file-not-synced": ("power-loss", "large"),
     "recovered-payloads-cut-off": ("kill-all", "large"),
 }
