@@ -34,7 +34,6 @@ import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.objects.Content;
-import dev.almadia.storage.objects.ObjectStoreException;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Permission;
@@ -143,17 +142,22 @@ public final class TopicRestores {
                 brokerId));
   }
 
-  /** Serves CheckObjectStore. */
+  /**
+   * Serves CheckObjectStore. A missing probe is told only to the caller, because a caller that has
+   * given up deletes it.
+   */
   CompletableFuture<CheckObjectStoreResponse> readProbe(CheckObjectStoreRequest request) {
-    return bucket.callUnchecked(
-        Lane.UPKEEP,
-        store -> {
-          if (!Bucket.has(store, bucket.keys().probe(request.getProbe()))) {
-            throw ObjectStoreException.unavailable(
-                "it lacks what another broker has just written; all brokers need the same object-store");
-          }
-          return CheckObjectStoreResponse.getDefaultInstance();
-        });
+    return bucket
+        .callUnchecked(
+            Lane.UPKEEP, store -> Bucket.has(store, bucket.keys().probe(request.getProbe())))
+        .thenApply(
+            isThere -> {
+              if (!isThere) {
+                throw bucket.error(
+                    "it lacks what another broker has just written; all brokers need the same object-store");
+              }
+              return CheckObjectStoreResponse.getDefaultInstance();
+            });
   }
 
   /**

@@ -152,6 +152,11 @@ public final class Bucket {
       loggedNanos = broker.nanoTime();
       LOG.warn("cannot use the object store {}: {}", config.address(), why);
     }
+    return error(why);
+  }
+
+  /** The error for clients alone. It is not counted as a failure of the store. */
+  public BrokerException error(String why) {
     return new BrokerException(
         BrokerError.of(
             ErrorReason.ERROR_REASON_OBJECT_STORE_UNAVAILABLE,

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.Waits;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -106,6 +107,16 @@ class TieredTopicTest {
     cluster.awaitSettled();
     assertThat(refusalOf(this::create).message())
         .contains("all brokers need the same object-store");
+  }
+
+  @Test
+  void aMissingProbeIsNoFailureOfTheStore() throws Exception {
+    cluster = new TestCluster(folder, 3).startAll();
+    cluster.awaitSettled();
+    assertThat(refusalOf(this::create).message()).contains("another broker has just written");
+    assertThat(cluster.running())
+        .map(id -> Metric.OBJECT_FAILURES.counter(cluster.runningBroker(id).meters()).count())
+        .containsOnly(0.0);
   }
 
   @Test
