@@ -3,6 +3,7 @@ package dev.almadia.cli.access;
 
 import static dev.almadia.cli.testing.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.cli.certs.CertificateAuthority;
 import dev.almadia.cli.common.ExitCode;
@@ -115,6 +116,18 @@ class HandshakeTest {
       }
       assertThat(running.access().whoAmI().getPrincipal()).isEqualTo("server 1");
     }
+  }
+
+  @Test
+  void aCheckedKeyStillFitsNoOtherCertificate() throws IOException {
+    Path other = ours.issueClient("other", DAY);
+    X509Certificate own = Pem.certificates(client.resolve("tls.crt")).get(0);
+    X509Certificate foreign = Pem.certificates(other.resolve("tls.crt")).get(0);
+    Pem.key(client.resolve("tls.key"), own);
+    assertThatThrownBy(() -> Pem.key(client.resolve("tls.key"), foreign))
+        .hasMessageContaining("is not the key");
+    assertThatThrownBy(() -> Pem.key(other.resolve("tls.key"), own))
+        .hasMessageContaining("is not the key");
   }
 
   /** cert-manager writes PKCS#1 and SEC1 by default. */
