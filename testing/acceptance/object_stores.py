@@ -10,8 +10,9 @@ import socket
 import subprocess
 import threading
 import time
+import urllib.parse
 
-from cluster import TOP, Cluster, free_ports, wait_until
+from cluster import TOP, Cluster, demand, free_ports, wait_until
 
 BUCKET = "streams"
 KEY = "almadia-test"
@@ -77,9 +78,18 @@ class Store:
         wait_until(lambda: b"AccessDenied" in (self.request("DELETE", "ready") or b""), "the policy holds", 20)
 
     def objects(self) -> dict[str, int]:
-        """The sizes of the first thousand objects, by key."""
-        listing = (self.request("GET", "?list-type=2") or b"").decode()
-        return {key: int(size) for key, size in re.findall(r"<Key>(.*?)</Key>.*?<Size>(\d+)</Size>", listing) if key[-1] != "/"}
+        """The sizes of all objects, by key."""
+        sizes: dict[str, int] = {}
+        query = "?list-type=2"
+        while True:
+            page = (self.request("GET", query) or b"").decode()
+            demand("<ListBucketResult" in page, f"the store lists no objects: {page}")
+            sizes |= {key: int(size) for key, size in re.findall(r"<Key>(.*?)</Key>.*?<Size>(\d+)</Size>", page) if key[-1] != "/"}
+            token = re.search(r"<NextContinuationToken>(.+?)</", page)
+            if not token:
+                return sizes
+            # curl signs the parameters as they stand, and S3 expects them sorted.
+            query = f"?continuation-token={urllib.parse.quote(token[1], safe='')}&list-type=2"
 
     def settings(self, url: str = "") -> dict[str, str]:
         return {"object-store": f"s3://{BUCKET}/test", "object-endpoint": url or self.url,

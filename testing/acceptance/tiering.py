@@ -122,6 +122,7 @@ def object_stores(cluster: Cluster, args: argparse.Namespace) -> str:
         subprocess.run(["mvn", "-q", "-Dfast", "-pl", "storage", "-am", "test", "-Dtest=ObjectStoreContractTest",
                         "-Dsurefire.failIfNoSpecifiedTests=false", f"-Dstore={','.join(store.settings().values())}"],
                        cwd=TOP, check=True, timeout=600)
+    demand(len(seaweed.objects()) > 1_000, "the listing ends after its first page")
     for name, value, cause in (
             ("object-endpoint", f"http://127.0.0.1:{free_ports(1)[0]}", "cannot be reached"),
             ("object-region", "eu-west-1", "another region"),
