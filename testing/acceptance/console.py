@@ -21,7 +21,7 @@ DEMO_EVENTS = 500
 
 
 def browser_settings(cluster: Cluster, args: argparse.Namespace) -> dict[str, Any]:
-    # Playwright's own headless mode is the shell. The full browser can stop drawing when it has no screen.
+    # Playwright's own headless mode is the shell, which has no window to resize.
     names = [os.environ["CHROMIUM"]] if "CHROMIUM" in os.environ else ["chromium-headless-shell", "chromium"]
     chromium = next(filter(None, map(shutil.which, names)), None)
     demand(chromium, f"{' or '.join(names)} must be on the PATH")

@@ -10,7 +10,8 @@ import java.util.SplittableRandom;
 /** Faults of the object store. */
 final class StoreFaults {
   private static final Kind.Need SERVER =
-      site -> site.storeServer().isPresent() ? Optional.empty() : Optional.of(StoreServer.MISSING);
+      site ->
+          site.storeServer().isPresent() ? Optional.empty() : Optional.of(StoreServer.missing());
 
   private StoreFaults() {}
 

@@ -125,7 +125,7 @@ final class EpisodeRun {
     say(next.text() + " begins");
     List<ChaosReport.Verdict> verdicts = new ArrayList<>();
     try {
-      if (isStarted() && isServed()) {
+      if (isDone(Workload::start) && isDone(Workload::prepare) && isServed()) {
         breakThings();
         awaitEnoughWork();
         Map<String, Account> accounts = finish();
@@ -154,12 +154,12 @@ final class EpisodeRun {
         List.copyOf(problems));
   }
 
-  /** Starts the workloads. No fault is active, so creating their topics must succeed. */
-  private boolean isStarted() {
+  /** Takes a step of all workloads. No fault is active, so it must succeed. */
+  private boolean isDone(Consumer<Workload> step) {
     Map<String, String> failures = new TreeMap<>();
     together(
         (name, workload) -> {
-          workload.start();
+          step.accept(workload);
           return name;
         },
         failures);

@@ -2,9 +2,7 @@
 package dev.almadia.chaos.site;
 
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
-import java.net.URI;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,10 +18,6 @@ import java.util.concurrent.TimeUnit;
  * reaches it through a port of its own in a {@link Proxy}. Any thread.
  */
 public final class StoreServer {
-  /** Why a site has no such server. */
-  public static final String MISSING =
-      "needs the workload tiering, and SeaweedFS's command weed on the PATH";
-
   private static final String PROGRAM = "weed";
   private static final String BUCKET = "chaos";
   private static final String KEY = "almadia-chaos";
@@ -70,6 +64,13 @@ public final class StoreServer {
 
   static boolean isInstalled() {
     return Shell.has(PROGRAM);
+  }
+
+  /** Says why a site has no such server. */
+  public static String missing() {
+    return isInstalled()
+        ? "needs the workload tiering"
+        : "needs SeaweedFS's command weed on the PATH";
   }
 
   private Path credentials() {
@@ -128,25 +129,7 @@ public final class StoreServer {
   }
 
   private static boolean succeeds(String method, int port, String path) {
-    try {
-      HttpURLConnection connection =
-          (HttpURLConnection)
-              URI.create("http://127.0.0.1:" + port + path).toURL().openConnection();
-      connection.setConnectTimeout(CALL_MILLIS);
-      connection.setReadTimeout(CALL_MILLIS);
-      connection.setRequestMethod(method);
-      try {
-        if (method.equals("PUT")) {
-          connection.setDoOutput(true);
-          connection.getOutputStream().write('1');
-        }
-        return connection.getResponseCode() < HttpURLConnection.HTTP_MULT_CHOICE;
-      } finally {
-        connection.disconnect();
-      }
-    } catch (IOException e) {
-      return false;
-    }
+    return Health.succeeds(method, "127.0.0.1:" + port + path, CALL_MILLIS);
   }
 
   /** SIGKILL; returns when the process is gone. {@link Site#startAll} starts it again. */

@@ -43,7 +43,7 @@ final class CompactionWorkload implements Workload {
     }
     var unused =
         new RecordedCalls(connections.get(0), threads.recorder(), 0, threads.newSession())
-            .create(
+            .createAtStart(
                 Topic.newBuilder()
                     .setTopic(topic)
                     .setPartitions(PARTITIONS)

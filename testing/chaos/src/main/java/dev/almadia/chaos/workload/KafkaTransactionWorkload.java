@@ -51,7 +51,7 @@ final class KafkaTransactionWorkload implements Workload {
     try (AlmadiaClient client = Clients.connect(context.options(), CALL)) {
       var unused =
           new RecordedCalls(client, writer.recorder(), 0, writer.newSession())
-              .create(Topic.newBuilder().setTopic(topic).setPartitions(PARTITIONS).build());
+              .createAtStart(Topic.newBuilder().setTopic(topic).setPartitions(PARTITIONS).build());
     }
     writer.repeat(
         "kafka-transactions",

@@ -66,7 +66,7 @@ final class KafkaWorkload implements Workload {
   @Override
   public void start() {
     Topic topic =
-        calls.create(
+        calls.createAtStart(
             Topic.newBuilder()
                 .setTopic(context.prefix() + "topic")
                 .setPartitions(PARTITIONS)

@@ -45,14 +45,13 @@ final class LargeWorkload implements Workload {
   private final List<LargeClient> clients = new ArrayList<>();
   private final Set<Path> written = ConcurrentHashMap.newKeySet();
 
-  // Set once by start, read by the clients.
-  private volatile boolean isPaced;
+  // Set by prepare, read by the clients.
+  private volatile boolean isPaced = true;
 
   LargeWorkload(WorkloadContext context) {
     this.context = context;
   }
 
-  /** Writes at full speed until there are payload files, so that the first fault meets them. */
   @Override
   public void start() {
     Set<Path> earlier = payloadFiles();
@@ -64,6 +63,12 @@ final class LargeWorkload implements Workload {
         });
     SplittableRandom random = new SplittableRandom(context.seed());
     STYLES.forEach(style -> startClient(style, random.split()));
+  }
+
+  /** Writes at full speed until there are payload files. */
+  @Override
+  public void prepare() {
+    isPaced = false;
     long endNanos = System.nanoTime() + FIRST_FILES.toNanos();
     while (written.isEmpty() && System.nanoTime() - endNanos < 0) {
       ClientThreads.pause(LOOK_MILLIS);

@@ -46,6 +46,9 @@ record RecordedCalls(AlmadiaClient client, Recorder recorder, int number, long s
   private static final Duration DEADLINE = Duration.ofSeconds(10);
   private static final long RETRY_MILLIS = 200;
 
+  /** Only a hang takes so long, even while all workloads start on cold brokers. */
+  private static final Duration START = Duration.ofMinutes(2);
+
   /** The records of a partition from its start. */
   record Contents(long logStart, List<Seen> records) {}
 
@@ -62,6 +65,21 @@ record RecordedCalls(AlmadiaClient client, Recorder recorder, int number, long s
         throw e;
       }
       return client.admin().getTopic(wanted.getTopic());
+    }
+  }
+
+  /** As {@link #create}, but repeats after a transient failure. */
+  Topic createAtStart(Topic wanted) {
+    long endNanos = System.nanoTime() + START.toNanos();
+    while (true) {
+      try {
+        return create(wanted);
+      } catch (AlmadiaException e) {
+        if (!e.isTransient() || System.nanoTime() - endNanos > 0) {
+          throw e;
+        }
+        ClientThreads.pause(RETRY_MILLIS);
+      }
     }
   }
 

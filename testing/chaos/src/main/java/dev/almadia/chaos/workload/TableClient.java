@@ -141,14 +141,18 @@ final class TableClient {
 
   /** Builds the table from the start. False if that took too long, or may have missed a delete. */
   boolean readAll() {
+    return readAll(source.getTopic());
+  }
+
+  /** As {@link #readAll()}, from a topic that must hold the same table. */
+  boolean readAll(String topic) {
     if (!unsettled.isEmpty()) {
       write();
     }
     Map<ByteString, ByteString> built = new HashMap<>();
     long records = 0;
     try (Subscription reading =
-        client.subscribe(
-            source.getTopic(), List.of(new Stretch(source.getPartition(), 0, nextOffset)))) {
+        client.subscribe(topic, List.of(new Stretch(source.getPartition(), 0, nextOffset)))) {
       for (long endNanos = System.nanoTime() + DEADLINE.toNanos(); !reading.isDone(); ) {
         Subscription.Chunk chunk = reading.poll(DEADLINE);
         if (chunk == null
@@ -164,7 +168,13 @@ final class TableClient {
       broken(
           "G15",
           "a read from the start gives the table",
-          built.size() + " keys for " + table.size() + " before offset " + nextOffset);
+          built.size()
+              + " keys in "
+              + topic
+              + " for "
+              + table.size()
+              + " before offset "
+              + nextOffset);
     }
     counts.merge(
         records < nextOffset ? "table reads with gaps" : "table reads without gaps", 1L, Long::sum);

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A log and a compacted table whose records leave the disks as soon as they are uploaded. The log
- * is read and trimmed while it is written, and restored from the store in the end. One thread.
+ * is read and trimmed while it is written. Both are restored from the store in the end. One thread.
  */
 final class TieringWorkload implements Workload {
   private static final TopicConfig TIERED =
@@ -54,13 +54,13 @@ final class TieringWorkload implements Workload {
   private @Nullable Running running;
   private int restores;
 
-  private record Running(PartitionId log, RecordedCalls reader, TableClient table) {}
+  private record Running(
+      PartitionId log, RecordedCalls reader, PartitionId compacted, TableClient table) {}
 
   TieringWorkload(WorkloadContext context) {
     this.context = context;
   }
 
-  /** Returns when the log is read from the store, so that the first fault meets that. */
   @Override
   public void start() {
     SplittableRandom random = new SplittableRandom(context.seed());
@@ -70,7 +70,7 @@ final class TieringWorkload implements Workload {
         create(reader, "table", CompactionWorkload.CONFIG.toBuilder().mergeFrom(TIERED).build());
     TopicPartition source = TopicPartition.newBuilder().setTopic(compacted.topic()).build();
     TableClient table = new TableClient(connect().client(), threads, source, random.split());
-    running = new Running(log, reader, table);
+    running = new Running(log, reader, compacted, table);
 
     RecordedCalls writer = connect();
     AtomicLong sequence = new AtomicLong(1);
@@ -83,6 +83,11 @@ final class TieringWorkload implements Workload {
         });
     repeat("tiered-table", table::step);
     threads.repeat("tiered-reader", () -> readAndTrim(reader, log));
+  }
+
+  /** Waits until the log is read from the store. */
+  @Override
+  public void prepare() {
     long endNanos = System.nanoTime() + FIRST_UPLOAD.toNanos();
     while (!counts.containsKey(STORE_READS) && System.nanoTime() - endNanos < 0) {
       ClientThreads.pause(READ_PAUSE_MILLIS / 10);
@@ -98,7 +103,7 @@ final class TieringWorkload implements Workload {
 
   private PartitionId create(RecordedCalls calls, String name, TopicConfig config) {
     Topic made =
-        calls.create(
+        calls.createAtStart(
             Topic.newBuilder()
                 .setTopic(context.prefix() + name)
                 .setPartitions(1)
@@ -158,7 +163,11 @@ final class TieringWorkload implements Workload {
       threads.demand(
           "a healed cluster can be read", atMost, () -> ran.reader().readAll(ran.log()) >= 0);
       try (AlmadiaClient admin = Clients.connect(context.adminOptions(), CALL)) {
-        threads.demand("the store gets every record", atMost, () -> isRestored(admin, ran));
+        // A copy's values name the original's topic id, so these calls stay out of the history.
+        RecordedCalls calls = new RecordedCalls(admin, new ClientThreads().recorder(), 0, 0);
+        threads.demand(
+            "the store gets every record", atMost, () -> isLogRestored(calls, ran.log()));
+        threads.demand("the store gets every record", atMost, () -> isTableRestored(calls, ran));
       }
     }
     Map<String, Long> all = new HashMap<>(counts);
@@ -166,26 +175,35 @@ final class TieringWorkload implements Workload {
     return threads.account(all);
   }
 
-  /** Restores the log as a new topic. False if the store still lacks the newest records. */
-  private boolean isRestored(AlmadiaClient admin, Running ran) {
+  /** Restores a topic under a new name. Null if the store still lacks the newest records. */
+  private @Nullable PartitionId restore(RecordedCalls calls, PartitionId original) {
     ClientThreads.pause(READ_PAUSE_MILLIS);
     Topic made =
-        admin
+        calls
+            .client()
             .admin()
             .restoreTopic(
                 CreateTopicRequest.newBuilder()
                     .setTopic(Topic.newBuilder().setTopic(context.prefix() + "copy-" + ++restores))
-                    .setRestoreFrom(ran.log().topic())
+                    .setRestoreFrom(original.topic())
                     .build())
             .getTopic();
     PartitionId copy = new PartitionId(made.getTopic(), made.getTopicId(), 0);
-    // The copy's values name the log's topic id, so its calls stay out of the history.
-    RecordedCalls calls = new RecordedCalls(admin, new ClientThreads().recorder(), 0, 0);
-    long end = calls.end(ran.log());
-    if (calls.end(copy) < end) {
+    return calls.end(copy) < calls.end(original) ? null : copy;
+  }
+
+  private boolean isTableRestored(RecordedCalls calls, Running ran) {
+    PartitionId copy = restore(calls, ran.compacted());
+    return copy != null && ran.table().readAll(copy.topic());
+  }
+
+  private boolean isLogRestored(RecordedCalls calls, PartitionId log) {
+    PartitionId copy = restore(calls, log);
+    if (copy == null) {
       return false;
     }
-    RecordedCalls.Contents wanted = calls.fetchUpTo(ran.log(), end);
+    long end = calls.end(log);
+    RecordedCalls.Contents wanted = calls.fetchUpTo(log, end);
     List<Seen> restored =
         calls.fetchUpTo(copy, end).records().stream()
             .filter(record -> record.offset() >= wanted.logStart())

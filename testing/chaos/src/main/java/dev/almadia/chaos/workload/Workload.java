@@ -13,6 +13,12 @@ public interface Workload extends AutoCloseable {
    */
   void start();
 
+  /**
+   * Brings about the state that the first fault should meet. It may fill the machine, so it is
+   * called when all workloads have started.
+   */
+  default void prepare() {}
+
   /** Lists what the running clients must still do before the run proves anything. */
   List<String> tooLittle();
 

@@ -24,6 +24,7 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Output;
 import dev.almadia.cli.help.VersionCommand;
+import dev.almadia.codec.text.ShellWords;
 import dev.almadia.codec.text.Suggestions;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -258,7 +259,7 @@ final class ChaosRunCommand extends ConsoleCommand {
   }
 
   private String again(ChaosPlan plan, long drawn) {
-    StringBuilder command = new StringBuilder("almadia chaos run ").append(name);
+    StringBuilder command = new StringBuilder("almadia chaos run ").append(ShellWords.quote(name));
     command.append(" --seed ").append(drawn).append(" --brokers ").append(plan.brokers());
     if (minutes != null) {
       command.append(" --minutes ").append(minutes);
