@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -84,7 +85,7 @@ class BackgroundErrorsTest {
             .max()
             .orElseThrow();
     for (long number = last + 1; number < last + 20; number++) {
-      Files.createDirectory(folder.resolve("db/%06d.sst".formatted(number)));
+      Files.createDirectory(folder.resolve(String.format(Locale.ROOT, "db/%06d.sst", number)));
     }
     assertThat(catchThrowableOfType(RocksDBException.class, this::writeFile)).isNotNull();
 

@@ -19,12 +19,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
-import org.junit.jupiter.api.parallel.Resources;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The system's language changes no file name, and old names in other digits are understood. */
+@Isolated("the default locale changes the digits that other tests format")
 class JournalNamesTest {
   private static final StoreOptions OPTIONS = StoreOptions.small();
   private static final int ENTRIES = 40;
@@ -75,7 +75,6 @@ class JournalNamesTest {
   }
 
   @Test
-  @ResourceLock(Resources.LOCALE)
   void namesAreTheSameOnAnArabicSystem() {
     Locale before = Locale.getDefault();
     Locale.setDefault(new Locale("ar", "EG"));
