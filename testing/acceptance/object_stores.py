@@ -83,7 +83,7 @@ class Store:
         query = "?list-type=2"
         while True:
             page = (self.request("GET", query) or b"").decode()
-            demand("<ListBucketResult" in page, f"the store lists no objects: {page}")
+            demand("<ListBucketResult" in page, f"the listing of the bucket failed: {page}")
             sizes |= {key: int(size) for key, size in re.findall(r"<Key>(.*?)</Key>.*?<Size>(\d+)</Size>", page) if key[-1] != "/"}
             token = re.search(r"<NextContinuationToken>(.+?)</", page)
             if not token:

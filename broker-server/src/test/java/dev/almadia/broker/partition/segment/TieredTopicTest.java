@@ -102,18 +102,11 @@ class TieredTopicTest {
   }
 
   @Test
-  void brokersWithDifferentStoresRefuseTiering() throws Exception {
+  void differentStoresRefuseTieringButCountNoFailure() throws Exception {
     cluster = new TestCluster(folder, 3).startAll();
     cluster.awaitSettled();
     assertThat(refusalOf(this::create).message())
-        .contains("all brokers need the same object-store");
-  }
-
-  @Test
-  void aMissingProbeIsNoFailureOfTheStore() throws Exception {
-    cluster = new TestCluster(folder, 3).startAll();
-    cluster.awaitSettled();
-    assertThat(refusalOf(this::create).message()).contains("another broker has just written");
+        .contains("another broker has just written", "all brokers need the same object-store");
     assertThat(cluster.running())
         .map(id -> Metric.OBJECT_FAILURES.counter(cluster.runningBroker(id).meters()).count())
         .containsOnly(0.0);

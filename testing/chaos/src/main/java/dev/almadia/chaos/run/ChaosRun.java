@@ -93,7 +93,10 @@ public final class ChaosRun {
   public ChaosReport run(Consumer<ChaosReport> soFar) throws InterruptedException {
     List<FaultKind> faults = possible();
     if (faults.isEmpty()) {
-      throw new IllegalStateException("none of the plan's faults can be done here: " + leftOut);
+      List<String> reasons = new ArrayList<>();
+      leftOut.forEach((fault, reason) -> reasons.add(fault + " (" + reason + ")"));
+      throw new IllegalStateException(
+          "none of the plan's faults can be done here: " + String.join(", ", reasons));
     }
     Schedule schedule = new Schedule(order.plan(), order.seed(), faults);
     List<ChaosReport.Episode> episodes = new ArrayList<>();

@@ -14,7 +14,7 @@ public interface Workload extends AutoCloseable {
   void start();
 
   /**
-   * Brings about the state that the first fault should meet. It may fill the machine, so it is
+   * Writes the data that must exist before the first fault. That may fill the machine, so it is
    * called when all workloads have started.
    */
   default void prepare() {}
