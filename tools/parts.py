@@ -5,6 +5,7 @@ import contextlib
 import enum
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -18,6 +19,8 @@ INCONCLUSIVE_EXIT_CODE = 11
 STOP_SECONDS_MAX = 90
 POLL_SECONDS = 0.05
 SUMMARY_CHARACTERS_MAX = 200
+# Maven resets the colour even when it writes to a file.
+COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 
 
 class Verdict(enum.Enum):
@@ -85,7 +88,7 @@ def keep_logs(data: pathlib.Path, logs: pathlib.Path) -> None:
 
 def summary_of(output: pathlib.Path, verdict: Verdict) -> str:
     """The first line that reports a failure, or else the last line before a chaos run's hints."""
-    text = output.read_text(encoding="utf-8", errors="replace")
+    text = COLOUR.sub("", output.read_text(encoding="utf-8", errors="replace"))
     lines = [line for line in text.splitlines() if line.strip() and not line.startswith(("kept: ", "report: ", "again: "))]
     failures = [line for line in lines if "FAILED" in line and verdict == Verdict.FAILED]
     return textwrap.shorten("".join(failures[:1] or lines[-1:]), SUMMARY_CHARACTERS_MAX)
