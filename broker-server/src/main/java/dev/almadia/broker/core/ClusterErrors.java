@@ -127,4 +127,11 @@ public final class ClusterErrors {
         "resource",
         resource);
   }
+
+  /** A topic has grown or was deleted since the request was planned. */
+  public static BrokerError partitionsChanged() {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_ETAG_MISMATCH,
+        "Partitions were added or deleted since this was planned; plan anew");
+  }
 }

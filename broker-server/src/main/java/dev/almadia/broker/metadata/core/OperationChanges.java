@@ -102,18 +102,17 @@ final class OperationChanges {
       return Decision.refuse(TopicErrors.notFound(command.getTopic()));
     }
     int factor = command.getReplicationFactor();
+    if (factor < 1) {
+      return Decision.refuse(
+          Errors.invalid("replication_factor", String.valueOf(factor), "must be at least 1"));
+    }
     Set<Long> moved = new TreeSet<>();
     command.getMovesList().forEach(move -> moved.add(move.getGroupId()));
     Set<Long> raftGroups = new TreeSet<>();
     topic.partitions().forEach(partition -> raftGroups.add(partition.raftGroupId()));
-    if (factor < 1 || !moved.equals(raftGroups)) {
-      return Decision.refuse(
-          Errors.invalid(
-              "replication_factor",
-              String.valueOf(factor),
-              "must be at least 1, with a move for each partition of the topic and for no other"));
-    }
-    return checkMoves(image, command, factor);
+    return moved.equals(raftGroups)
+        ? checkMoves(image, command, factor)
+        : Decision.refuse(ClusterErrors.partitionsChanged());
   }
 
   /**
@@ -140,16 +139,16 @@ final class OperationChanges {
     Set<Long> seen = new TreeSet<>();
     for (GroupTarget move : command.getMovesList()) {
       PartitionOfTopic placed = image.partitionOf(move.getGroupId());
+      if (placed == null) {
+        return Decision.refuse(ClusterErrors.partitionsChanged());
+      }
       String other = taken.get(move.getGroupId());
-      if (placed != null && other != null) {
+      if (other != null) {
         return Decision.refuse(ClusterErrors.operationInProgress(placed.resource(), other));
       }
-      if (placed == null || !seen.add(move.getGroupId())) {
+      if (!seen.add(move.getGroupId())) {
         return Decision.refuse(
-            Errors.invalid(
-                "moves",
-                String.valueOf(move.getGroupId()),
-                "must name groups of partitions, once"));
+            Errors.invalid("moves", placed.resource(), "must name each partition once"));
       }
       Decision<Ok> checked = checkMove(image, placed, move, factor);
       if (checked.isRefused()) {

@@ -398,6 +398,25 @@ class MembershipCommandsTest {
         .isEqualTo(ErrorReason.ERROR_REASON_QUORUM_AT_RISK);
   }
 
+  /** The leader plans again after this reason, so the client does not see the race. */
+  @Test
+  void aPlanThatWasMadeBeforeATopicGrewOrWasDeletedIsOutdated() {
+    image = Images.with(image, "t", 2, 2);
+
+    assertRefused(
+        ErrorReason.ERROR_REASON_ETAG_MISMATCH,
+        Commands.start(
+            OperationRecord.newBuilder()
+                .setKind("replication")
+                .setTopic("t")
+                .setReplicationFactor(3)
+                .addMoves(Commands.target(GROUP, 1, 2, 3))),
+        Commands.start(
+            OperationRecord.newBuilder()
+                .setKind("rebalance")
+                .addMoves(Commands.target(GROUP + 2, 1, 2))));
+  }
+
   @Test
   void aReplicationFactorChangesWithItsOperationAndGoesBackWithItsCancel() {
     image = Images.with(image, "t", 2, 2);
@@ -408,9 +427,6 @@ class MembershipCommandsTest {
             .setTopic("t")
             .setReplicationFactor(3)
             .setRequestedBy("me");
-    assertRefused(
-        ErrorReason.ERROR_REASON_INVALID_ARGUMENT,
-        Commands.start(order.clone().addMoves(Commands.target(GROUP, 1, 2, 3))));
     order.addMoves(Commands.target(GROUP, 1, 2, 3)).addMoves(Commands.target(GROUP + 1, 1, 2, 3));
 
     apply(Commands.start(order));
