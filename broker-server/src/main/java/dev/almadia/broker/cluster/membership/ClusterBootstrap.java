@@ -421,13 +421,24 @@ public final class ClusterBootstrap implements AutoCloseable {
                       if (thrown == null) {
                         registered = answer;
                       } else {
-                        BrokerError error = Statuses.errorOf(thrown);
-                        report(error == null ? waits(String.valueOf(thrown.getMessage())) : error);
+                        report(refusalOf(thrown, leader));
                         refused = true;
                       }
                       return null;
                     }));
     return true;
+  }
+
+  /** The forwarder's own errors would name the channel's position as if it were a broker. */
+  private BrokerError refusalOf(Throwable thrown, Endpoint leader) {
+    BrokerError error = Statuses.errorOf(thrown);
+    if (error == null) {
+      return waits(String.valueOf(thrown.getMessage()));
+    }
+    return error.reason() == ErrorReason.ERROR_REASON_NO_LEADER
+            || error.reason() == ErrorReason.ERROR_REASON_READ_TIMEOUT
+        ? waits("no metadata leader answers at " + leader)
+        : error;
   }
 
   private void noteAddresses(AskClusterResponse answer) {
