@@ -129,10 +129,11 @@ class Faults:
         self.slow_disks()
         self.fill_disks()
         self.cut_link_and_block_drain()
-        self.damage_disk(archived[0])
         self.expect("GROUP_LAGGING", "MEMBER_STALLED", "TRANSACTION_LONG_RUNNING", "TRANSACTIONS_EXPIRING")
         member.kill()
         self.kill_broker()
+        # Broker 3 does not start again after this. It would refuse a journal whose damage it had no time to flush.
+        self.damage_disk(archived[0])
         self.freeze_leaders()
         self.lose_majority()
         missed = set(self.prometheus.codes.values()) - self.prometheus.firing("[1h]")
@@ -254,6 +255,7 @@ class Faults:
                 file.write(bytes([piece[0] ^ 16]))
         self.client.call("TopicService/VerifyPartition", topic="archive")
         self.expect("REPLICA_DAMAGED")
+        wait_until(lambda: self.cluster.cli("partitions", "verify", "archive", check=False).returncode == 0, "the replica is rebuilt", 60)
 
     def kill_broker(self) -> None:
         """Broker 3 dies with the only replica of a partition, in which a transaction has staged a record."""

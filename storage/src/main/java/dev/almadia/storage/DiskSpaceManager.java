@@ -139,14 +139,15 @@ final class DiskSpaceManager {
     }
   }
 
-  /** Flushes memtables while they still fit, or when large payloads have made the journal long. */
+  /** Flushes memtables while they still fit, and when the journal is long or damaged. */
   private void maybeFlushEarly(Map<Long, GroupState> groups) throws RocksDBException {
     long memoryBytes = files.memoryBytes();
     // Twice as much in memory, and it would not fit any more.
     isScarce = freeBytes() < 2 * memoryBytes + 2 * journalBytes();
     long placedBytes = files.placedBytes();
     if ((isScarce && memoryBytes + placedBytes > sizes.journalFileBytes())
-        || placedBytes >= sizes.memtableTotalBytes()) {
+        || placedBytes >= sizes.memtableTotalBytes()
+        || files.hasUnflushedDamage()) {
       maybeFlush(groups);
     }
   }

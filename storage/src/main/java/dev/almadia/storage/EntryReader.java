@@ -5,6 +5,7 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.store.ReadBuffers;
+import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -182,14 +183,16 @@ final class EntryReader {
   Entry load(long groupId, EntryHeader header, JournalPlace place, ReadBuffers into) {
     ByteBuffer payload =
         files.payloads().read(groupId, header.index(), place, header.payloadBytes(), into);
-    return checked(groupId, new Entry(header, payload));
-  }
-
-  private static Entry checked(long groupId, Entry entry) {
+    Entry entry = new Entry(header, payload);
     if (!entry.isIntact(groupId)) {
-      throw StoreErrors.corrupt(groupId, entry.index(), "checksum of the entry is wrong");
+      files.onDamaged(place);
+      throw wrongChecksum(groupId, header.index());
     }
     return entry;
+  }
+
+  private static StoreException wrongChecksum(long groupId, long index) {
+    return StoreErrors.corrupt(groupId, index, "checksum of the entry is wrong");
   }
 
   private ByteBuffer payloadOf(ByteBuffer row, long groupId, long index, ReadBuffers into) {
@@ -216,11 +219,14 @@ final class EntryReader {
       if (HeaderCodec.isIntact(row.position(start), payload, groupId, index)) {
         throw StoreErrors.newer(index, e);
       }
-      throw StoreErrors.corrupt(groupId, index, "checksum of the entry is wrong");
+      throw wrongChecksum(groupId, index);
     } catch (IllegalArgumentException e) {
       throw StoreErrors.corrupt(groupId, index, e);
     }
-    return checked(groupId, entry);
+    if (!entry.isIntact(groupId)) {
+      throw wrongChecksum(groupId, index);
+    }
+    return entry;
   }
 
   private static void checkStatus(RocksIterator rows, long groupId, long index) {

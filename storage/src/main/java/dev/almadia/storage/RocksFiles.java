@@ -55,6 +55,12 @@ final class RocksFiles implements AutoCloseable {
   private final PayloadReader payloads;
   private final AtomicLong placedBytes = new AtomicLong();
 
+  /** The newest place whose payload was found damaged. Guarded by this object. */
+  private JournalPlace newestDamage = new JournalPlace(0, 0);
+
+  // Set by readers, and cleared by whoever flushes.
+  private volatile boolean hasUnflushedDamage;
+
   /** Numbers of families that are not compacted. */
   private final Set<Integer> resting;
 
@@ -283,6 +289,7 @@ final class RocksFiles implements AutoCloseable {
   /** Writes what is in memory to files, soon. */
   void flush() throws RocksDBException {
     placedBytes.set(0);
+    hasUnflushedDamage = false;
     try (FlushOptions soon = new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
       db.flush(soon, families);
     }
@@ -312,6 +319,22 @@ final class RocksFiles implements AutoCloseable {
    */
   long placedBytes() {
     return placedBytes.get();
+  }
+
+  /** Reading the same damage again asks for no further flush. */
+  synchronized void onDamaged(JournalPlace place) {
+    if (newestDamage.isBefore(place)) {
+      newestDamage = place;
+      hasUnflushedDamage = true;
+    }
+  }
+
+  /**
+   * Whether a payload was found damaged since the last {@link #flush}. Recovery may still need its
+   * round, and would then refuse the whole store.
+   */
+  boolean hasUnflushedDamage() {
+    return hasUnflushedDamage;
   }
 
   /** Bytes in memory that are still to be written to files. */

@@ -396,6 +396,28 @@ class PayloadFilesTest {
   }
 
   @Test
+  void aPayloadThatWasFoundDamagedInTheJournalDoesNotPreventARestart() throws Exception {
+    store.allowNewestFormat();
+    store.write(synced(append(1, entries(1, 1, 1, 1, BYTES))));
+    store.write(synced(append(2, entries(2, 1, 1, 1, BYTES))));
+    RocksFiles files = store.files();
+    JournalPlace place = HeaderTable.find(files, 1, 1).place();
+    Path journal = JournalFile.all(files.journalFolder()).get(0).path();
+    Image.flip(journal, place.position() + BYTES / 2);
+    assertThatThrownBy(() -> store.read(1, 1, 1, 1)).hasMessageContaining("checksum");
+    assertThat(files.flushedRound()).isNull();
+
+    store.makeRoom();
+    Waiting.until(() -> files.flushedRound() != null);
+
+    assertThatThrownBy(() -> store.read(1, 1, 1, 1)).hasMessageContaining("checksum");
+    assertThat(files.hasUnflushedDamage()).as("the same damage asks for no second flush").isFalse();
+    restart();
+    assertHolds(2, 1, 1, 1);
+    assertThatThrownBy(() -> store.read(1, 1, 1, 1)).hasMessageContaining("checksum");
+  }
+
+  @Test
   void aFewLargePayloadsAmongSmallOnesKeepNoFiles() throws Exception {
     store.allowNewestFormat();
     for (int index = 1; index <= 20; index++) {
