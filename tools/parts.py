@@ -90,7 +90,7 @@ def summary_of(output: pathlib.Path, verdict: Verdict) -> str:
     """The first line that reports a failure, or else the last line before a chaos run's hints."""
     text = COLOUR.sub("", output.read_text(encoding="utf-8", errors="replace"))
     lines = [line for line in text.splitlines() if line.strip() and not line.startswith(("kept: ", "report: ", "again: "))]
-    failures = [line for line in lines if "FAILED" in line and verdict == Verdict.FAILED]
+    failures = [line for line in lines if re.search(r"\bFAILED\b", line) and verdict == Verdict.FAILED]
     return textwrap.shorten("".join(failures[:1] or lines[-1:]), SUMMARY_CHARACTERS_MAX)
 
 
