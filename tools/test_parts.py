@@ -29,10 +29,10 @@ class PartsTest(unittest.TestCase):
         self.assertIn("limit", outcome.summary)
 
     def test_a_failed_part_leaves_its_logs_and_no_data(self) -> None:
-        outcome = self.run_shell('cd "$TMPDIR"; echo why >broker.log; touch 000004.log data; echo "FAILED in $PWD"; echo bye; exit 1')
+        outcome = self.run_shell('cd "$TMPDIR"; echo why >broker.log; touch 000004.log data a.err; echo "FAILED in $PWD"; echo bye; exit 1')
         self.assertFalse(pathlib.Path(outcome.summary.removeprefix("FAILED in ")).exists())
         self.assertTrue(outcome.summary.startswith("FAILED in /"))
-        self.assertEqual(sorted(file.name for file in self.logs.iterdir()), ["broker.log", "output.log"])
+        self.assertEqual(sorted(file.name for file in self.logs.iterdir()), ["a.err", "broker.log", "output.log"])
 
     def test_a_name_that_ends_in_failed_is_not_the_failure(self) -> None:
         self.assertEqual(self.run_shell("echo RELOAD_FAILED; echo 'alerts: FAILED: why'; echo bye; exit 1").summary, "alerts: FAILED: why")

@@ -5,7 +5,7 @@ import argparse
 import time
 from typing import Callable, Sequence
 
-from cluster import ALMADIA, demand
+from cluster import ALMADIA, Failed, demand
 from kafka_cluster import KafkaCluster, Program, demand_same, read_topic, run_kcat, wait_for
 from kafka_jars import LOGGER, VERSION, artifact, compiled, jars, java
 from kafka_java import OLDER_VERSION, tool_command
@@ -67,7 +67,11 @@ class Copy:
     def verify(self, *commands: str) -> str:
         """Kafka's reader and these `almadia` commands must each get every record once."""
         self.feed()
-        wait_for(lambda: self.copied() >= self.written, f"{self.name} has copied all records", seconds=240)
+        try:
+            wait_for(lambda: self.copied() >= self.written, f"{self.name} has copied all records", seconds=240)
+        except Failed as late:
+            before = self.copied()
+            raise Failed(f"{late}; it has {before} of {self.written}, and {self.copied() - before} more at the next look") from late
         for program in self.programs.values():
             program.kill()
         expected = [str(number) for number in range(self.written)]
