@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.coordinator.TransactionCalls;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.server.TestCluster;
@@ -35,6 +36,7 @@ import dev.almadia.v1.UpdateQueueGroupResponse;
 import dev.almadia.v1.WriteOutcome;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
@@ -199,15 +201,36 @@ class QueueTest {
                 .setPartitions(1)
                 .setConfig(TopicConfig.newBuilder().setRetentionBytes(1 << 20)),
             config().setKeyOrder(true));
-    // Each second record waits behind its key, so that each leased row is a run of its own.
-    queue.produce(0, IntStream.range(0, 2_000).mapToObj(i -> "k" + i / 2).toArray(String[]::new));
+    producePairs(queue);
 
-    while (replica("storm").view().appliedIndex() < 900) {
+    retryUntilTheLogIsCut(queue, "storm");
+
+    assertThat(queue.stats().getBacklog()).isEqualTo(2_000);
+  }
+
+  @Test
+  void aStormOfRetriesLeavesTheLogBehindMoreRecordsThanOneSegmentHolds() {
+    QueueCalls queue = queue("long", 1, config().setKeyOrder(true).setMaxOpen(2_000));
+    producePairs(queue);
+    String[] batch =
+        Collections.nCopies(SegmentLimits.DEFAULT.records() / 10, "").toArray(String[]::new);
+    IntStream.range(0, 11).forEach(unused -> queue.produce(0, batch));
+
+    retryUntilTheLogIsCut(queue, "long");
+
+    assertThat(replica("long").segments().list().segments()).hasSize(2);
+  }
+
+  /** Each second record waits behind its key, so that each leased row is a run of its own. */
+  private static void producePairs(QueueCalls queue) {
+    queue.produce(0, IntStream.range(0, 2_000).mapToObj(i -> "k" + i / 2).toArray(String[]::new));
+  }
+
+  private static void retryUntilTheLogIsCut(QueueCalls queue, String topic) {
+    while (replica(topic).view().appliedIndex() < 900) {
       queue.settle(queue.take(1_000), SETTLE_ACTION_RETURN, ByteString.EMPTY);
     }
-
-    await().until(() -> replica("storm").view().firstIndex() > 500);
-    assertThat(queue.stats().getBacklog()).isEqualTo(2_000);
+    await().until(() -> replica(topic).view().firstIndex() > 500);
   }
 
   @Test

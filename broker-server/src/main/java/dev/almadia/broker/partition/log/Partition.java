@@ -300,9 +300,14 @@ public final class Partition {
         || hasManyQueueEntries();
   }
 
+  /** The bytes of the queue entries that no roll has passed. */
+  public long queueBytes() {
+    return machine.queues().unrolledBytes();
+  }
+
   /** A roll writes the records again, so it waits until it frees at least half as many bytes. */
   private boolean hasManyQueueEntries() {
-    long queueBytes = machine.queues().unrolledBytes();
+    long queueBytes = queueBytes();
     GroupView view = queueBytes < shared.segments().limits().bytes() / 8 ? null : view();
     LoggedBatch first = view == null ? null : trims.knownFirst(view);
     return first != null

@@ -497,6 +497,9 @@ final class LedPartition {
                   + SegmentList.SEGMENTS_MAX
                   + " segments; newer records stay in its log"));
     }
+    // Queue entries stay in the log if they come later, or if the roll stops before this end.
+    long queueBytes = partition.queueBytes();
+    long stableEnd = partition.stableEnd(changes.view());
     return jobs.writes
         .run(
             () -> {
@@ -521,7 +524,10 @@ final class LedPartition {
             segment -> {
               long endBytes = readLog(() -> partition.trims().bytesBefore(segment.getEndOffset()));
               return changes.commit(
-                  SegmentChange.newBuilder().setSegment(segment).setEndBytes(endBytes),
+                  SegmentChange.newBuilder()
+                      .setSegment(segment)
+                      .setEndBytes(endBytes)
+                      .setQueueBytes(segment.getEndOffset() >= stableEnd ? queueBytes : 0),
                   true,
                   () -> true);
             });

@@ -34,9 +34,6 @@ import java.util.function.Consumer;
  * queues, log time and log size from the log. One instance per opened replica. Shard thread only.
  */
 public final class PartitionMachine implements StateMachine {
-  /** A roll that leaves less than this in the log counts as a roll of all of it. */
-  private static final long UNROLLED_BYTES_MAX = 64 << 20;
-
   private final Consumer<GroupView> views;
   private final KafkaTransactionTable kafka = new KafkaTransactionTable();
   private final PartitionProducers producers =
@@ -323,9 +320,8 @@ public final class PartitionMachine implements StateMachine {
   private void applyChange(SegmentChange change, Entry entry) {
     long endOffset = segments.list().endOffset();
     segments.change(change, entry, staged.readFrom());
-    if (segments.list().endOffset() > endOffset
-        && growth.appliedBytes() - segments.list().state().getEndBytes() < UNROLLED_BYTES_MAX) {
-      queues.rolled();
+    if (segments.list().endOffset() > endOffset) {
+      queues.rolled(change.getQueueBytes());
     }
     if (change.hasAdoption()) {
       growth.restore(

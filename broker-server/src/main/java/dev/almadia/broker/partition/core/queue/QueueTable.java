@@ -83,12 +83,13 @@ public final class QueueTable {
     }
   }
 
-  /** Notes that the log can be cut behind most of the changes. */
-  public void rolled() {
-    unrolledBytes = 0;
+  /** Notes that the log can cut so many bytes of changes. */
+  public void rolled(long bytes) {
+    long before = unrolledBytes;
+    unrolledBytes = Math.max(0, before - bytes);
   }
 
-  /** The size of the changes since the last roll. Any thread. */
+  /** The size of the changes that no roll has passed. Any thread. */
   public long unrolledBytes() {
     return unrolledBytes;
   }
