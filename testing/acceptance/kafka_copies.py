@@ -5,7 +5,7 @@ import argparse
 import time
 from typing import Callable, Sequence
 
-from cluster import ALMADIA, Failed, demand
+from cluster import ALMADIA, demand
 from kafka_cluster import KafkaCluster, Program, demand_same, read_topic, run_kcat, wait_for
 from kafka_jars import LOGGER, VERSION, artifact, compiled, jars, java
 from kafka_java import OLDER_VERSION, tool_command
@@ -64,14 +64,15 @@ class Copy:
             self.cluster.bounce(turn)
         self.kills += 1
 
+    def await_more(self, copied: int) -> None:
+        """Only a hang reaches this deadline. Spring commits each record by itself, so the whole copy depends on the machine's speed."""
+        wait_for(lambda: self.copied() > copied, f"{self.name} copies more than {copied} of {self.written} records", seconds=240)
+
     def verify(self, *commands: str) -> str:
         """Kafka's reader and these `almadia` commands must each get every record once."""
         self.feed()
-        try:
-            wait_for(lambda: self.copied() >= self.written, f"{self.name} has copied all records", seconds=240)
-        except Failed as late:
-            before = self.copied()
-            raise Failed(f"{late}; it has {before} of {self.written}, and {self.copied() - before} more at the next look") from late
+        while (copied := self.copied()) < self.written:
+            self.await_more(copied)
         for program in self.programs.values():
             program.kill()
         expected = [str(number) for number in range(self.written)]
