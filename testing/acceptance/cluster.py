@@ -83,6 +83,8 @@ class Cluster:
         self.initial = list(self.ids)
         self.processes = {}
         self.helpers = []
+        # What helpers make outside the directory.
+        self.stray_files = []
         # Brokers that run another build than ALMADIA.
         self.commands = {}
         # Brokers that have an environment of their own.
@@ -160,6 +162,8 @@ class Cluster:
             if helper.poll() is None:
                 helper.kill()
                 helper.wait()
+        for file in self.stray_files:
+            file.unlink(missing_ok=True)
         for b, process in self.processes.items():
             if process.poll() is None:
                 self.send(b, signal.SIGCONT)

@@ -4,6 +4,7 @@
 import hashlib
 import os
 import pathlib
+import tempfile
 
 from cluster import TOP
 from languages import run, tool
@@ -41,7 +42,8 @@ def jars(*artifacts: str, transitive: bool = True) -> str:
 
 def java(class_path: str, *arguments: object) -> list[str]:
     """The command for a JVM that starts fast. The arguments are further options, the main class and its arguments."""
-    return ["java", *JVM, "-cp", class_path, *map(str, arguments)]
+    # Java ignores TMPDIR, which the long run empties, and a killed JVM leaves its files behind.
+    return ["java", *JVM, f"-Djava.io.tmpdir={tempfile.gettempdir()}", "-cp", class_path, *map(str, arguments)]
 
 
 def compiled(directory: pathlib.Path, class_path: str, *sources: object) -> str:

@@ -45,9 +45,12 @@ class Store:
         identities.write_text(json.dumps({"identities": [
             {"name": "all", "credentials": [{"accessKey": KEY, "secretKey": SECRET}], "actions": ["Admin"]}]}))
         names = [f"-{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
-        return ["weed", "server", "-s3", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", f"-dir={self.directory}", f"-s3.config={identities}",
-                "-s3.port.iceberg=0", "-master.telemetry=false", "-master.volumeSizeLimitMB=1024", "-volume.max=100",
-                "-volume.minFreeSpace=0", *(f"{name}={port}" for name, port in zip(names, self.ports))]
+        # SeaweedFS also listens on these files, and leaves them behind when it is killed.
+        self.cluster.stray_files += [pathlib.Path(f"/tmp/seaweedfs{name.replace('.port', '').replace('.', '-')}-{port}.sock")
+                                     for name, port in zip(names, self.ports)]
+        return ["weed", "-logtostderr", "server", "-s3", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", f"-dir={self.directory}",
+                f"-s3.config={identities}", "-s3.port.iceberg=0", "-master.telemetry=false", "-master.volumeSizeLimitMB=1024",
+                "-volume.max=100", "-volume.minFreeSpace=0", *(f"{name}={port}" for name, port in zip(names, self.ports))]
 
     def start(self) -> None:
         environment = {"PATH": PATH, "HOME": str(self.cluster.directory), "MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET,

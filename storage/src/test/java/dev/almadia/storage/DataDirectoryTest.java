@@ -223,15 +223,16 @@ class DataDirectoryTest {
 
   @Test
   void isLockedAgainstAnotherProcess() throws Exception {
-    try (Child child = Child.start("hold", temp)) {
+    Path directory = Files.createDirectory(temp.resolve("data"));
+    try (Child child = Child.start("hold", directory)) {
       assertThat(child.readLine()).isEqualTo("held");
       assertRefused(
-          () -> DataDirectory.openAny(temp),
+          () -> DataDirectory.openAny(directory),
           Reason.LOCKED,
-          temp.toString(),
+          directory.toString(),
           "pid " + child.process().pid());
     }
-    DataDirectory.openAny(temp).close();
+    DataDirectory.openAny(directory).close();
   }
 
   @Test

@@ -101,6 +101,7 @@ public final class StoreServer {
         new ArrayList<>(
             List.of(
                 PROGRAM,
+                "-logtostderr",
                 "server",
                 "-s3",
                 "-dir=" + directory,
