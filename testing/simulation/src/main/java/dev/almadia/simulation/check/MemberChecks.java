@@ -5,10 +5,8 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.GroupConfig;
-import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,12 +32,29 @@ final class MemberChecks {
     if (view.isConfigCommitted()) {
       ledger.configCommitted(view.configIndex(), view.config());
     }
-    boolean isNew = view.role() == Role.LEADER && view.configIndex() != before.configIndex();
-    if (isNew && view.confirmed() && !view.isConfigCommitted()) {
-      checkUncommitted(broker, view);
-    }
-    if (isNew && !view.isConfigCommitted()) {
+    checkInLog(broker, view);
+    // The checks use views, because nobody can read an entry that a leader has just appended.
+    boolean hasAppended =
+        view.role() == Role.LEADER
+            && before.role() == Role.LEADER
+            && view.term() == before.term()
+            && view.configIndex() > before.configIndex();
+    if (hasAppended && !view.isConfigCommitted()) {
       checkOwnTerm(broker, view);
+      checkOneAtATime(broker, before, view);
+    }
+  }
+
+  /** A truncation must take its configurations with it (class 17). */
+  private void checkInLog(BrokerWatch broker, GroupView view) {
+    if (view.isConfigCommitted()) {
+      return;
+    }
+    Entry entry = broker.entry(view, view.configIndex());
+    if (view.configIndex() > view.lastIndex()
+        || (entry != null && entry.kind() != EntryKind.CONFIG)) {
+      violations.add(
+          "G1", "the configuration in force is in the log", "broker " + broker.id() + ", " + view);
     }
   }
 
@@ -48,12 +63,8 @@ final class MemberChecks {
    * otherwise make changes whose quorums do not meet (class 12).
    */
   private void checkOwnTerm(BrokerWatch broker, GroupView view) {
-    Entry appended = broker.entry(view, view.configIndex());
     Entry committed = broker.entry(view, view.commitIndex());
-    if (appended != null
-        && committed != null
-        && appended.term() == view.term()
-        && committed.term() < view.term()) {
+    if (committed != null && committed.term() < view.term()) {
       violations.add(
           "G1",
           "members change only when an entry of the leader's term is committed",
@@ -89,24 +100,15 @@ final class MemberChecks {
     return votes > voters.size() / 2;
   }
 
-  /** One at a time, but for the way back from a joint one. */
-  private void checkUncommitted(BrokerWatch broker, GroupView view) {
-    List<GroupConfig> open = new ArrayList<>();
-    for (long index = view.commitIndex() + 1; index <= view.configIndex(); index++) {
-      Entry entry = broker.entry(view, index);
-      if (entry != null && entry.kind() == EntryKind.CONFIG) {
-        open.add(GroupConfigCodec.decode(entry.payload()));
-      }
-    }
+  /** Only the way back from a joint configuration need not wait for that one's commit. */
+  private void checkOneAtATime(BrokerWatch broker, GroupView before, GroupView view) {
     boolean isWayBack =
-        open.size() == 2
-            && open.get(0).isJoint()
-            && open.get(1).voters().equals(open.get(0).outgoing());
-    if (open.size() > 1 && !isWayBack) {
+        before.config().isJoint() && view.config().voters().equals(before.config().outgoing());
+    if (before.configIndex() > view.commitIndex() && !isWayBack) {
       violations.add(
           "G1",
           "one change of members at a time",
-          "broker " + broker.id() + ", " + view + ": uncommitted are " + open);
+          "broker " + broker.id() + ", " + view + ": still uncommitted is " + before.config());
     }
   }
 

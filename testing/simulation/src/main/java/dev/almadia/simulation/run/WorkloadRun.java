@@ -116,7 +116,7 @@ public final class WorkloadRun {
   /** Adds the clients that inspect simulated brokers directly. */
   private void addInsiders(SimCluster known) {
     if (options.orderPauseMillis > 0) {
-      orders = new ClusterAdminClient(world.newCaller(), known, options.orderPauseMillis);
+      orders = new ClusterAdminClient(world.newCaller(), known, options);
       clients.add(orders);
     }
     if (options.trimPauseMillis > 0) {

@@ -26,6 +26,7 @@ public final class Scenario {
   private static final double SOME_BUFFERED = 0.2;
   private static final long FAULT_MILLIS = 60_000;
   private static final long SHORT_FAULT_MILLIS = 12_000;
+  private static final long MOVE_PAUSE_MILLIS = 300;
 
   private final String name;
   private final String text;
@@ -37,6 +38,7 @@ public final class Scenario {
   private long faultMillis = FAULT_MILLIS;
   private boolean isSecure;
   private boolean trims;
+  private boolean onlyMoves;
   private double rollingShare;
   private Resenders resendersMax = Resenders.NONE;
   private Consumers consumersMax = Consumers.NONE;
@@ -101,6 +103,12 @@ public final class Scenario {
 
   Scenario withTrims() {
     trims = true;
+    return this;
+  }
+
+  /** The administrator only moves replicas, several times a second. */
+  Scenario withMoves() {
+    onlyMoves = true;
     return this;
   }
 
@@ -184,7 +192,10 @@ public final class Scenario {
         isShort()
             ? WorkloadOptions.drawLight(random.split("load"), faultMillis)
             : WorkloadOptions.draw(random.split("load"), faultMillis + afterMillis);
-    if (hints.members()) {
+    if (onlyMoves) {
+      load.onlyMoves = true;
+      load.orderPauseMillis = MOVE_PAUSE_MILLIS;
+    } else if (hints.members()) {
       load.orderPauseMillis = random.split("orders").pick(List.of(500L, 1_500L, 4_000L));
     }
     if (trims) {

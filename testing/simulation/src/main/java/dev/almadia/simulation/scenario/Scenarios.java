@@ -152,6 +152,14 @@ public final class Scenarios {
               .with(ClusterHints.members(3, 3, 3, 4, 5))
               .with(Ending.HEAL_ALL),
           Scenario.of(
+                  "moves",
+                  "replicas move all the time, while leaders are cut off or killed",
+                  kinds("mute", "isolate", "crash-leader"))
+              .withMoves()
+              .with(new Intensity(3, 10, 25, false))
+              .with(ClusterHints.members(4, 5))
+              .with(Ending.HEAL_ALL),
+          Scenario.of(
                   "backups",
                   "disks are restored from backups that are a few seconds old",
                   kinds("disk-put-back", "slow-disk", "slow-link"))

@@ -37,6 +37,9 @@ public final class WorkloadOptions {
   /** The interval between broker and replica operations; 0 for none. */
   public long orderPauseMillis;
 
+  /** Whether all of these operations are moves, so that no broker leaves. */
+  public boolean onlyMoves;
+
   /** The interval between log trims; 0 for none. */
   public long trimPauseMillis;
 
@@ -187,7 +190,9 @@ public final class WorkloadOptions {
             : "+" + consumers.groups() + "x" + consumers.members() + "g")
         + " operations~"
         + operations
-        + (orderPauseMillis == 0 ? "" : " order/" + orderPauseMillis + "ms")
+        + (orderPauseMillis == 0
+            ? ""
+            : (onlyMoves ? " move/" : " order/") + orderPauseMillis + "ms")
         + (trimPauseMillis == 0 ? "" : " trim/" + trimPauseMillis + "ms")
         + (retentionMillis == 0 ? "" : " kept " + retentionMillis + "ms");
   }

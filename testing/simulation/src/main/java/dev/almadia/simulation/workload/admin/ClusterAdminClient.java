@@ -12,6 +12,7 @@ import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.Pace;
 import dev.almadia.simulation.workload.Workload;
 import dev.almadia.simulation.workload.WorkloadClient;
+import dev.almadia.simulation.workload.WorkloadOptions;
 import dev.almadia.v1.Blocker;
 import dev.almadia.v1.CancelOperationRequest;
 import dev.almadia.v1.ChangeReplicationFactorRequest;
@@ -59,15 +60,17 @@ public final class ClusterAdminClient implements WorkloadClient {
 
   private final Caller caller;
   private final SimCluster cluster;
+  private final boolean onlyMoves;
   private final Pace pace;
   private int underWay;
   private boolean stopped;
   private @Nullable String unexplained = NOT_TOLD;
 
-  public ClusterAdminClient(Caller caller, SimCluster cluster, long pauseMillis) {
+  public ClusterAdminClient(Caller caller, SimCluster cluster, WorkloadOptions options) {
     this.caller = caller;
     this.cluster = cluster;
-    this.pace = new Pace(caller, pauseMillis, this::step);
+    this.onlyMoves = options.onlyMoves;
+    this.pace = new Pace(caller, options.orderPauseMillis, this::step);
   }
 
   @Override
@@ -91,6 +94,10 @@ public final class ClusterAdminClient implements WorkloadClient {
 
   private void step() {
     if (stopped || image().brokers().isEmpty()) {
+      return;
+    }
+    if (onlyMoves) {
+      move();
       return;
     }
     switch (caller.random().below(16)) {
