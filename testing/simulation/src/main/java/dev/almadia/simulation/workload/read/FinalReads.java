@@ -32,6 +32,9 @@ public final class FinalReads {
   private static final long DEADLINE_MILLIS = 5_000;
   private static final long PAUSE_MILLIS = 100;
 
+  /** Several fetches show that a reader can go on from where it stopped. */
+  private static final int PAGES = 4;
+
   private final Caller caller;
   private final List<Integer> brokers;
   private final long session;
@@ -146,6 +149,7 @@ public final class FinalReads {
               .setTopic(partition.topic())
               .setPartition(partition.partition())
               .setPosition(position)
+              .setMaxRecords(Math.toIntExact(endOffset / PAGES + 1))
               .build();
       caller.<ConsumerServiceGrpc.ConsumerServiceStub, FetchResponse>call(
           ask("final Fetch"),
