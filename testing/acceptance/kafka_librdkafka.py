@@ -25,6 +25,8 @@ APT_SOURCE = "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]
 SCENARIOS = {"default": 4, "noautocreate": 0}
 # The tests mostly wait.
 PARALLEL = 10
+# This test bounds latencies to a few milliseconds, so it runs after the others, on warm brokers.
+ALONE = "0055_producer_latency"
 TEST_SECONDS = 900
 # The runner selects by number, which these tests share. Each has one subtest, and that tells them apart.
 ONLY_SUBTEST = {"0045_subscribe_update": "do_test_regex", "0045_resubscribe_with_regex": "do_test_resubscribe_with_regex",
@@ -126,8 +128,10 @@ def run_suite(cluster: KafkaCluster, protocol: str, listing: str) -> str:
         try:
             prepare(brokers, scenario)
             # The later tests take longest, so they start first.
-            runs = {name: pool.submit(run_test, brokers, scenario, name, protocol) for name in sorted(names, reverse=True)}
+            runs = {name: pool.submit(run_test, brokers, scenario, name, protocol) for name in sorted(names, reverse=True) if name != ALONE}
             problems |= {name: run.result() for name, run in runs.items()}
+            if ALONE in names:
+                problems[ALONE] = run_test(brokers, scenario, ALONE, protocol)
             demand(all(process.poll() is None for process in brokers.processes.values()), "a broker has ended")
         finally:
             pool.shutdown(wait=False, cancel_futures=True)
