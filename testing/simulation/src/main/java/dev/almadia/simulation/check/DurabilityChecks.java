@@ -2,6 +2,7 @@
 package dev.almadia.simulation.check;
 
 import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.HardState;
 import dev.almadia.raft.core.Message;
 import dev.almadia.raft.core.config.ReplicaId;
@@ -109,9 +110,11 @@ final class DurabilityChecks {
       if (message instanceof Message.VoteResponse vote && vote.granted()) {
         checkVote(
             broker, ledgers.of(one.groupId()), new Ballot(vote.term(), vote.from()), vote.to());
+        checkUpToDate(broker, ledgers.of(one.groupId()), vote);
       } else if (message instanceof Message.VoteRequest vote) {
         checkVote(
             broker, ledgers.of(one.groupId()), new Ballot(vote.term(), vote.from()), vote.from());
+        ledgers.of(one.groupId()).candidates.put(new Ballot(vote.term(), vote.from()), vote.last());
       } else if (message instanceof Message.AppendResponse answer && answer.success()) {
         checkHeld(broker, one.groupId(), answer, answer.matchIndex());
       } else if (message instanceof Message.HeartbeatResponse answer) {
@@ -165,6 +168,32 @@ final class DurabilityChecks {
               + candidate
               + " in term "
               + term);
+    }
+  }
+
+  /** The election restriction (Raft, section 5.4.1). A leader may have extended the voter's log. */
+  private void checkUpToDate(BrokerWatch broker, GroupLedger ledger, Message.VoteResponse vote) {
+    EntryId offered = ledger.candidates.get(new Ballot(vote.term(), vote.to()));
+    boolean isDecided = ledger.leaders.keySet().stream().anyMatch(term -> term >= vote.term());
+    if (offered == null || isDecided || isAnother(broker, ledger.groupId, vote.from())) {
+      return;
+    }
+    long index = broker.diskLastIndex(ledger.groupId);
+    long term = broker.diskTerm(ledger.groupId, index);
+    if (term > offered.term() || (term == offered.term() && index > offered.index())) {
+      violations.add(
+          "G1",
+          "a vote goes to a log that is at least as new",
+          "group "
+              + ledger.groupId
+              + ": "
+              + vote
+              + " for "
+              + offered
+              + " at "
+              + term
+              + "/"
+              + index);
     }
   }
 

@@ -44,6 +44,9 @@ final class GroupLedger {
   final Map<Long, Integer> leaders = new HashMap<>();
   final Map<Ballot, Integer> votes = new HashMap<>();
 
+  /** The last entry of each candidate. */
+  final Map<Ballot, EntryId> candidates = new HashMap<>();
+
   record Ballot(long term, int replicaId) {}
 
   private static final int REPLICAS_MAX = 63;

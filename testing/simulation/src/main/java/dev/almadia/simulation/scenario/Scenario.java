@@ -37,7 +37,7 @@ public final class Scenario {
   private Ending ending = Ending.EITHER;
   private long faultMillis = FAULT_MILLIS;
   private boolean isSecure;
-  private boolean trims;
+  private List<Long> trimPausesMillis = List.of();
   private boolean onlyMoves;
   private double rollingShare;
   private Resenders resendersMax = Resenders.NONE;
@@ -102,7 +102,12 @@ public final class Scenario {
   }
 
   Scenario withTrims() {
-    trims = true;
+    return withTrimsEvery(100L, 500L, 3_000L);
+  }
+
+  /** Each seed draws one of these mean pauses between two trims. */
+  Scenario withTrimsEvery(Long... millis) {
+    trimPausesMillis = List.of(millis);
     return this;
   }
 
@@ -198,8 +203,8 @@ public final class Scenario {
     } else if (hints.members()) {
       load.orderPauseMillis = random.split("orders").pick(List.of(500L, 1_500L, 4_000L));
     }
-    if (trims) {
-      load.trimPauseMillis = random.split("cuts").pick(List.of(100L, 500L, 3_000L));
+    if (!trimPausesMillis.isEmpty()) {
+      load.trimPauseMillis = random.split("cuts").pick(trimPausesMillis);
     }
     load.resenders = resendersMax.draw(random);
     load.consumers = consumersMax.draw(random.split("groups"));

@@ -170,6 +170,13 @@ public final class Scenarios {
               .withTrims()
               .withRolls(0.5),
           Scenario.of(
+                  "catch-up",
+                  "replicas lag behind trimmed logs, while brokers are slow and messages come twice",
+                  kinds("isolate", "slow-disk", "slow-shards", "duplicates"))
+              .withTrimsEvery(100L)
+              .with(new Intensity(4, 30, 60, false))
+              .with(new ClusterHints(List.of(3, 5), true, 0, false, false)),
+          Scenario.of(
                   "producers",
                   "the mix with trimmed logs and idempotent producers that resend",
                   MIX)
