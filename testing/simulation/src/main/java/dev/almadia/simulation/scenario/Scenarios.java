@@ -174,7 +174,7 @@ public final class Scenarios {
                   "replicas lag behind trimmed logs, while brokers are slow and messages come twice",
                   kinds("isolate", "slow-disk", "slow-shards", "duplicates"))
               .withTrimsEvery(100L)
-              .with(new Intensity(4, 30, 60, false))
+              .with(new Intensity(4, 12, 30, false))
               .with(new ClusterHints(List.of(3, 5), true, 0, false, false)),
           Scenario.of(
                   "producers",

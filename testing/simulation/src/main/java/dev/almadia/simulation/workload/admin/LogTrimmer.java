@@ -84,6 +84,5 @@ public final class LogTrimmer implements WorkloadClient {
                 session,
                 call -> Admin.trim(call, topic.partition(partition), beforeOffset));
     leader.node().advanceLogStart(view.groupId(), index);
-    caller.world().counts().add("cut log", "asked");
   }
 }
