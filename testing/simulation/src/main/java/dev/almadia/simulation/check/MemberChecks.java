@@ -45,7 +45,7 @@ final class MemberChecks {
     }
   }
 
-  /** A truncation must take its configurations with it (class 17). */
+  /** A replica must drop a configuration whose entry was truncated (class 17). */
   private void checkInLog(BrokerWatch broker, GroupView view) {
     if (view.isConfigCommitted()) {
       return;
@@ -100,7 +100,7 @@ final class MemberChecks {
     return votes > voters.size() / 2;
   }
 
-  /** Only the way back from a joint configuration need not wait for that one's commit. */
+  /** A change waits for the last one's commit, unless it rolls back a joint configuration. */
   private void checkOneAtATime(BrokerWatch broker, GroupView before, GroupView view) {
     boolean isWayBack =
         before.config().isJoint() && view.config().voters().equals(before.config().outgoing());
