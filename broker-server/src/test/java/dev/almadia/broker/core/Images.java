@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.core;
 
+import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.Checkpoints;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
@@ -10,6 +11,7 @@ import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.InitCluster;
 import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.RaiseFeatureLevel;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.Topic;
 
@@ -38,6 +40,20 @@ public final class Images {
       image = register(image, id, "i" + id, "");
     }
     return image;
+  }
+
+  /** After all brokers were upgraded to this feature level, and then the cluster. */
+  public static MetadataImage upgraded(MetadataImage image, int level) {
+    for (BrokerImage broker : image.brokers().values()) {
+      var registration =
+          BrokerRegistration.newBuilder()
+              .setBrokerId(broker.brokerId())
+              .setIncarnation(broker.incarnation())
+              .setFeatureLevel(level);
+      image = apply(image, MetadataCommand.newBuilder().setRegisterBroker(registration).build());
+    }
+    var raise = RaiseFeatureLevel.newBuilder().setLevel(level);
+    return apply(image, MetadataCommand.newBuilder().setRaiseFeatureLevel(raise).build());
   }
 
   /** A cluster that brokers 1 to n formed with certificates. Broker 2's fingerprint is 64 twos. */

@@ -10,6 +10,8 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
@@ -162,9 +164,14 @@ public final class ClusterController {
               .addAllBrokerIds(next)
               .addAllExpectedBrokerIds(partition.replicas()));
     }
-    if (targets.getTargetsCount() > 0) {
-      commands.add(command(facts).setSetTargets(targets).build());
+    if (targets.getTargetsCount() == 0) {
+      return;
     }
+    // An operator's cancellation may reach the log before this command.
+    if (Features.isUsed(Feature.MOVE_PRECONDITIONS, image)) {
+      image.runningOperations().forEach(running -> targets.addRunningOperationIds(running.id()));
+    }
+    commands.add(command(facts).setSetTargets(targets).build());
   }
 
   /** Destinations that do not hold the partition yet and have been down for long. */

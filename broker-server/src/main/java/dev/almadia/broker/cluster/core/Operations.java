@@ -192,7 +192,7 @@ public final class Operations {
     int moved = 0;
     for (Move move : operation.kind().hasMoves() ? operation.moves() : List.<Move>of()) {
       PartitionOfTopic placed = image.partitionOf(move.raftGroupId());
-      GroupTarget back = backOf(placed, move, operation.replicationFactorBefore() > 0);
+      GroupTarget back = backOf(image, move, operation.replicationFactorBefore() > 0);
       if (back != null) {
         end.addBack(back);
       } else if (placed != null && placed.partition().replicas().equals(move.after())) {
@@ -209,23 +209,31 @@ public final class Operations {
   }
 
   /**
-   * The target that reverts a move; null if the move has not started, is done or was superseded.
+   * The target that reverts a move; null if the move is done or was superseded. A move that has not
+   * begun gets one too, because the command that begins it may be in the log already. The
+   * precondition leaves the partition alone otherwise.
    */
   private static @Nullable GroupTarget backOf(
-      @Nullable PartitionOfTopic placed, Move move, boolean backInAnyCase) {
-    if (placed == null
-        || move.before().equals(move.after())
-        || !placed.partition().replicas().equals(move.after())) {
+      MetadataImage image, Move move, boolean backInAnyCase) {
+    if (!TargetPlanner.isPending(image, move) && !isRevertible(image, move, backInAnyCase)) {
       return null;
-    }
-    boolean losesOnly = move.after().containsAll(move.before());
-    if (placed.partition().isSettled() && !(backInAnyCase && losesOnly)) {
-      return null; // to copy again what was given up is done in turns, by the controller
     }
     return GroupTarget.newBuilder()
         .setGroupId(move.raftGroupId())
         .addAllBrokerIds(move.before())
         .addAllExpectedBrokerIds(move.after())
         .build();
+  }
+
+  private static boolean isRevertible(MetadataImage image, Move move, boolean backInAnyCase) {
+    PartitionOfTopic placed = image.partitionOf(move.raftGroupId());
+    if (placed == null
+        || move.before().equals(move.after())
+        || !placed.partition().replicas().equals(move.after())) {
+      return false;
+    }
+    // The controller copies replicas that were given up again, a few at a time.
+    boolean losesOnly = move.after().containsAll(move.before());
+    return !placed.partition().isSettled() || (backInAnyCase && losesOnly);
   }
 }

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.LostReplica;
+import dev.almadia.internal.v1.SetTargets;
 import dev.almadia.internal.v1.SettledGroup;
 import dev.almadia.raft.core.config.ReplicaId;
 import java.util.ArrayList;
@@ -22,8 +23,14 @@ final class TargetChanges {
   private TargetChanges() {}
 
   /** Sets the targets, all or none. */
-  static Decision<Ok> set(ImageEdit edit, List<GroupTarget> targets) {
-    for (GroupTarget target : targets) {
+  static Decision<Ok> set(ImageEdit edit, SetTargets command) {
+    for (long id : command.getRunningOperationIdsList()) {
+      OperationImage operation = edit.before().operations().get(id);
+      if (operation == null || !operation.isRunning()) {
+        return Decision.refuse(ClusterErrors.operationNotFound("operations/" + id));
+      }
+    }
+    for (GroupTarget target : command.getTargetsList()) {
       PartitionOfTopic placed = edit.partitionOf(target.getGroupId());
       Decision<Ok> checked = check(edit.before(), placed, target);
       if (checked.isRefused() || placed == null) {

@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Images;
+import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.v1.MoveReplicasRequest;
 import dev.almadia.v1.Operation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Lists of operations. */
+/** Lists and cancellations of operations. */
 class OperationsTest {
   private final ToyCluster cluster = new ToyCluster(1, 3);
 
@@ -20,6 +24,46 @@ class OperationsTest {
   private List<Operation> behind(String pageToken) {
     long endId = Operations.endOf(pageToken).value();
     return Operations.list(cluster.image, cluster.facts(), false, endId);
+  }
+
+  private List<Integer> replicas() {
+    return cluster.image.topic("orders").partitions().get(0).replicas();
+  }
+
+  /** Orders a move of the topic's only replica, and returns the command that would begin it. */
+  private MetadataCommand orderMove() {
+    var order = MoveReplicasRequest.newBuilder();
+    order.addMovesBuilder().setTopic("orders").addBrokerIds(replicas().get(0) % 3 + 1);
+    accept(
+        new AdminPlanner(cluster.image, cluster.facts(), new AdminPlanner.Caller("test", 0))
+            .move(order.getMovesList()));
+    return new ClusterController(ControllerSettings.DEFAULT)
+        .turn(cluster.image, cluster.facts()).commands().stream()
+            .filter(MetadataCommand::hasSetTargets)
+            .findFirst()
+            .orElseThrow();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCancellationThatRacesWithTheBeginningOfAMoveLeavesTheReplicasWhereTheyWere(
+      boolean beginsFirst) {
+    cluster.image = Images.with(Images.upgraded(cluster.image, 2), "orders", 1, 1);
+    List<Integer> before = replicas();
+    MetadataCommand begin = orderMove();
+    String name = cluster.image.runningOperations().get(0).name();
+    MetadataCommand cancel = Operations.cancel(cluster.image, name, 0).value();
+
+    (beginsFirst ? List.of(begin, cancel) : List.of(cancel, begin)).forEach(cluster::apply);
+
+    assertThat(cluster.image.runningOperations()).isEmpty();
+    assertThat(replicas()).isEqualTo(before);
+  }
+
+  @Test
+  void aMoveHasNoPreconditionThatAReleasedBrokerWouldIgnore() {
+    cluster.image = Images.with(Images.upgraded(cluster.image, 1), "orders", 1, 1);
+    assertThat(orderMove().getSetTargets().getRunningOperationIdsList()).isEmpty();
   }
 
   @Test

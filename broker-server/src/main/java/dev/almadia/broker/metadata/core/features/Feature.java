@@ -53,7 +53,9 @@ public enum Feature {
   /** Segments can be uploaded, and topics restored from them. */
   OBJECT_STORE("object-store", 2),
   /** Queue groups, their entries, and accepts in transactions. */
-  QUEUES("queues", 2);
+  QUEUES("queues", 2),
+  /** A move that was planned just before its operation was cancelled does not begin. */
+  MOVE_PRECONDITIONS("move-preconditions", 2);
 
   private final String apiName;
   private final int level;
