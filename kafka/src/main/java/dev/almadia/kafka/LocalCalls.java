@@ -4,9 +4,11 @@ package dev.almadia.kafka;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.routing.ChildContexts;
 import dev.almadia.broker.transport.grpc.Statuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -91,7 +93,8 @@ final class LocalCalls {
       this.definition = definition;
       this.request = request;
       context =
-          client.context.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS, client.executor);
+          ChildContexts.until(
+              client.context, Deadline.after(DEADLINE_SECONDS, TimeUnit.SECONDS), client.executor);
     }
 
     /** Runs an event unless the call has ended. */

@@ -14,6 +14,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.raft.shard.RaftGroups;
 import dev.almadia.raft.store.LogStore;
+import io.grpc.Context;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -174,6 +175,23 @@ class ImportRulesTest {
             .contains(name)
         || Set.of("PartitionMachine.java", "ProducerTable.java", "RecordIdIndex.java")
             .contains(name);
+  }
+
+  /** The exceptions derive from the root, or once from the context of one request. */
+  @Test
+  void childrenOfContextsThatLiveLongComeFromChildContexts() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(
+            ".*\\.(ChildContexts|Exchange|HttpCall|FetchHandler|HealthQueries|LeaderEndOffsets)")
+        .should()
+        .callMethodWhere(
+            DescribedPredicate.describe(
+                "a cancellable context is derived",
+                call ->
+                    call.getTargetOwner().isAssignableTo(Context.class)
+                        && call.getName().matches("with(Cancellation|Deadline.*)")))
+        .check(MAIN);
   }
 
   @Test

@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.ChildContexts;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.KafkaErrors;
@@ -261,7 +262,8 @@ final class ShareHandlers {
      */
     private CompletableFuture<Source> firstWithWork(List<Source> sources) {
       CompletableFuture<Source> first = new CompletableFuture<>();
-      Context.CancellableContext waits = context.call().context().withCancellation();
+      Context.CancellableContext waits =
+          ChildContexts.of(context.call().context(), data.broker().timers());
       for (int i = 0; i < sources.size() && !first.isDone(); i++) {
         Source source = sources.get(i);
         Async.whenDone(

@@ -8,6 +8,7 @@ import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ChildContexts;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
@@ -163,7 +164,7 @@ public final class KafkaFetches {
     }
 
     private CompletableFuture<List<KafkaReadResult>> awaitFirst(Context context) {
-      Context.CancellableContext waits = context.withCancellation();
+      Context.CancellableContext waits = ChildContexts.of(context, broker.timers());
       CompletableFuture<Answer> first = new CompletableFuture<>();
       int unused = memory.reserve(0);
       askAll(request.getMaxWaitMs(), Math.min(request.getMaxBytes(), memory.floorBytes()), waits)

@@ -77,6 +77,6 @@ public final class FetchHandler {
     var limits =
         new PartitionReader.Limits(
             request.getMaxRecords(), request.getMaxBytes(), request.getMaxWaitMs());
-    return new PartitionReader(reads, request, call, cursors).read(limits);
+    return new PartitionReader(reads, request, cursors).read(limits, call);
   }
 }

@@ -7,6 +7,7 @@ import dev.almadia.broker.partition.core.record.DataLosses;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ChildContexts;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.DataLoss;
@@ -59,8 +60,8 @@ public final class PartitionPoller {
   private final boolean skipsLost;
   private final Turn turn = new Turn();
 
-  /** The reader's context; {@link #reset} replaces both. */
-  private Context.CancellableContext context;
+  /** The context of the latest read; null before the first. */
+  private Context.@Nullable CancellableContext context;
 
   private PartitionReader reader;
   private boolean busy;
@@ -90,8 +91,7 @@ public final class PartitionPoller {
   }
 
   private void open() {
-    context = call.context().withCancellation();
-    reader = new PartitionReader(reads, spec, call.in(context), new ReadCursor.Single());
+    reader = new PartitionReader(reads, spec, new ReadCursor.Single());
   }
 
   /**
@@ -108,7 +108,9 @@ public final class PartitionPoller {
 
   /** Cancels the poll in progress, discards its result, and forgets failures. */
   public void reset() {
-    context.cancel(null);
+    if (context != null) {
+      context.close();
+    }
     failing = false;
     if (turns.leave(turn)) {
       busy = false;
@@ -132,8 +134,12 @@ public final class PartitionPoller {
     polled.seek(offset);
     long bytesMax = Math.min(limits.bytesMax(), permit.bytesMax());
     int waitMs = permit.isTurn() ? 0 : limits.waitMs();
+    var read = ChildContexts.of(call.context(), reads.leaders().broker().timers());
+    context = read;
     Async.whenDone(
-        polled.read(new PartitionReader.Limits(limits.recordsMax(), bytesMax, waitMs)),
+        polled
+            .read(new PartitionReader.Limits(limits.recordsMax(), bytesMax, waitMs), call.in(read))
+            .whenComplete((fetched, thrown) -> read.close()),
         fetched -> executor.execute(() -> end(() -> onRead(polled, fetched, listener))),
         error -> executor.handOff(() -> end(() -> onError(polled, error, listener))));
   }

@@ -68,7 +68,6 @@ public final class PartitionReader {
   private final Leaders leaders;
   private final BrokerContext broker;
   private final FetchRequest spec;
-  private final CallContext call;
   private final GrpcSink sink;
   private final ReadCursor cursor;
 
@@ -83,14 +82,12 @@ public final class PartitionReader {
    *
    * @param spec a valid request with the partition, first position and options; its limits are
    *     ignored
-   * @param call cancelling its context ends a waiting read
    */
-  PartitionReader(PartitionReads reads, FetchRequest spec, CallContext call, ReadCursor cursor) {
+  PartitionReader(PartitionReads reads, FetchRequest spec, ReadCursor cursor) {
     this.reads = reads;
     this.leaders = reads.leaders();
     this.broker = leaders.broker();
     this.spec = spec;
-    this.call = call;
     this.sink =
         new GrpcSink(
             reads.conversions(),
@@ -117,8 +114,12 @@ public final class PartitionReader {
     static final Fetched NONE = new Fetched(OpaqueFetchResponse.getDefaultInstance(), Lease.NONE);
   }
 
-  /** Reads the next records, waiting for them if the limits allow it. */
-  CompletableFuture<Fetched> read(Limits limits) {
+  /**
+   * Reads the next records, waiting for them if the limits allow it.
+   *
+   * @param call cancelling its context ends the wait
+   */
+  CompletableFuture<Fetched> read(Limits limits, CallContext call) {
     if (knownTopic == null) {
       return reads
           .topics()
@@ -126,17 +127,17 @@ public final class PartitionReader {
           .thenCompose(
               topic -> {
                 knownTopic = topic;
-                return read(limits);
+                return read(limits, call);
               });
     }
     if (spec.getPartition() >= knownTopic.partitions().size()) {
       knownTopic = broker.image().newest(knownTopic);
     }
-    Read read = new Read(knownTopic, limits);
+    Read read = new Read(knownTopic, limits, call);
     return read.start()
         .thenApply(
             response -> {
-              checkFits(response);
+              checkFits(response, call.clientBytesMax());
               seek(response.getNextOffset());
               return new Fetched(response, read.lease);
             });
@@ -146,8 +147,7 @@ public final class PartitionReader {
    * A response has at least one record, however large. A client that has announced a smaller limit
    * would drop it with an error of its own, which names neither the record nor the remedy.
    */
-  private void checkFits(OpaqueFetchResponse response) {
-    int limit = call.clientBytesMax();
+  private void checkFits(OpaqueFetchResponse response, int limit) {
     if (limit >= RecordSetScanner.RECORD_BYTES_MAX && response.getSerializedSize() > limit) {
       throw new BrokerException(
           BrokerError.of(
@@ -177,7 +177,8 @@ public final class PartitionReader {
   final class Read implements LeaderCall.Steps<OpaqueFetchResponse> {
     private final TopicImage topic;
     private final Limits limits;
-    private final RetryBudget budget = leaders.budget(call.deadline());
+    private final CallContext call;
+    private final RetryBudget budget;
     private final Deadline waitUntil;
 
     /** That of the last local attempt. It is set before that attempt completes. */
@@ -186,9 +187,11 @@ public final class PartitionReader {
     private boolean needsLeader =
         spec.getConsistency() != ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS;
 
-    private Read(TopicImage topic, Limits limits) {
+    private Read(TopicImage topic, Limits limits, CallContext call) {
       this.topic = topic;
       this.limits = limits;
+      this.call = call;
+      this.budget = leaders.budget(call.deadline());
       this.waitUntil = broker.deadlineAfter(limits.waitMs());
     }
 
