@@ -330,6 +330,12 @@ public final class ActiveFault {
     between((from, to) -> !isOpen.test(from, to), LinkImpairment.CUT);
   }
 
+  /** Withdraws this fault's impairments of links. */
+  public void healNetwork() {
+    ways.clear();
+    injector.settleWays();
+  }
+
   private void between(Directions isMeant, LinkImpairment trouble) {
     if (ended) {
       return;

@@ -126,6 +126,12 @@ public final class Scenarios {
                       "stop"))
               .with(new Intensity(4, 5, 30, true)),
           Scenario.of(
+                  "successors",
+                  "new leaders are killed at once, and deposed ones return with longer logs",
+                  kinds("successor-lost"))
+              .with(new Intensity(1, 6, 12, false))
+              .with(ClusterHints.sizes(3, 3, 5)),
+          Scenario.of(
                   "left-behind",
                   "deposed leaders keep running, unaware of their successors",
                   kinds("stale-leader", "overtaken-disk"))
@@ -174,6 +180,7 @@ public final class Scenarios {
                   "replicas lag behind trimmed logs, while brokers are slow and messages come twice",
                   kinds("isolate", "slow-disk", "slow-shards", "duplicates"))
               .withTrimsEvery(100L)
+              .withRolls(0.5)
               .with(new Intensity(4, 12, 30, false))
               .with(new ClusterHints(List.of(3, 5), true, 0, false, false)),
           Scenario.of(

@@ -21,13 +21,13 @@ public final class FaultKinds {
           .toList();
 
   private static final List<FaultKind> ALL =
-      Stream.of(forTransactions(), GroupFaults.all(), AccessFaults.all())
+      Stream.of(forTransactions(), GroupFaults.all(), AccessFaults.all(), ElectionFaults.all())
           .flatMap(List::stream)
           .toList();
 
   private FaultKinds() {}
 
-  /** All but those that aim at transactions, consumer groups or access. */
+  /** All but those that aim at transactions, consumer groups, access or elections. */
   public static List<FaultKind> general() {
     return GENERAL;
   }
