@@ -2,10 +2,14 @@
 """A steady load beside a scenario: `almadia bench steady`, told by lines which phase begins."""
 
 import json
+import os
 import subprocess
 import time
 
 from cluster import ALMADIA, Failed, demand
+
+# The load judges its whole history at the end. That of 0.1.0 needs more than the default of 1 GiB for six minutes.
+HEAP = "-Xms512m -Xmn384m -Xmx3g"
 
 
 class Steady:
@@ -18,7 +22,7 @@ class Steady:
         self.process = subprocess.Popen(
             [command, "bench", "steady", "--topic", topic, "--phases", "-o", "json",
              "--server", servers or cluster.servers(), *flags],
-            stdin=subprocess.PIPE, stdout=self.out, stderr=self.err, text=True)
+            stdin=subprocess.PIPE, stdout=self.out, stderr=self.err, text=True, env={**os.environ, "ALMADIA_HEAP_OPTS": HEAP})
         cluster.helpers.append(self.process)
 
     def phase(self, name):
