@@ -8,7 +8,7 @@ import time
 
 from cluster import ALMADIA, Failed, demand
 
-# The load judges its whole history at the end. That of 0.1.0 needs more than the default of 1 GiB for six minutes.
+# The load judges its whole history at the end. The default of 1 GiB holds less than ten minutes of it.
 HEAP = "-Xms512m -Xmn384m -Xmx3g"
 
 

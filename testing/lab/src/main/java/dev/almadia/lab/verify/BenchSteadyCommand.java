@@ -45,7 +45,7 @@ import picocli.CommandLine.Option;
  *
  * <p>The load is open-loop: a record is due every 1/rate seconds, and its latency counts from then.
  * The client library may retry where that is safe; any remaining error counts as a failure. The
- * history takes about 1 KiB of memory per record.
+ * history stays in memory, so the heap bounds the length of a run.
  */
 @Command(
     name = "steady",
@@ -65,6 +65,10 @@ import picocli.CommandLine.Option;
 final class BenchSteadyCommand extends ClientCommand {
   private static final int RATE_MAX = 100_000;
   private static final int CLIENTS_MAX = 100;
+
+  /** The heap that a record takes until it is judged. */
+  private static final long HEAP_BYTES_PER_RECORD = 1_000;
+
   private static final Duration SETTLE = Duration.ofSeconds(90);
 
   /** A slow machine shows in the slowest write; only what is stuck fails. */
@@ -138,11 +142,16 @@ final class BenchSteadyCommand extends ClientCommand {
       if (phased) {
         followInput(phases);
       }
-      load(writers);
+      boolean isWhole = load(writers);
       boolean isAnswered = writers.flush(SETTLE);
       List<SteadyPhases.Phase> seen = phases.finish(System.nanoTime());
       List<Integer> behind = readers.finish(SETTLE);
       List<String> problems = problems(isAnswered, behind, readers.failures());
+      if (!isWhole) {
+        problems.add(
+            "the load ended early, because its history fills the heap; raise -Xmx in"
+                + " ALMADIA_HEAP_OPTS");
+      }
       History history = recorder.history();
       List<Anomaly> anomalies = Checks.all().check(history);
       anomalies.forEach(anomaly -> problems.add(anomaly.toString()));
@@ -198,14 +207,19 @@ final class BenchSteadyCommand extends ClientCommand {
     thread.start();
   }
 
-  private void load(SteadyWriters writers) {
+  /** Returns false if the heap ended the load. */
+  private boolean load(SteadyWriters writers) {
     Duration longest = phased ? Duration.ofHours(1) : Duration.ofSeconds(30);
     long startNanos = System.nanoTime();
     long total = (duration == null ? longest : duration).toMillis() * rate / 1_000;
     double pauseNanos = 1e9 / rate;
     long probeEvery = probeRate == 0 ? Long.MAX_VALUE : Math.max(1, rate / probeRate);
     long probes = 0;
+    long recordsMax = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_RECORD;
     for (long i = 0; i < total && !inputEnded; i++) {
+      if (i == recordsMax) {
+        return false;
+      }
       long due = startNanos + (long) (i * pauseNanos);
       Pacer.awaitUntil(due);
       writers.send(i, due);
@@ -216,6 +230,7 @@ final class BenchSteadyCommand extends ClientCommand {
         }
       }
     }
+    return true;
   }
 
   private static List<String> problems(
