@@ -108,7 +108,9 @@ def secure_upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Rel
     cluster.wait_ready()
     for topic in (PLAIN_TOPIC, TOPIC):
         make_topic(cluster, args.partitions, topic)
-    plain = Load(cluster, PLAIN_TOPIC, released, "--rate", str(args.rate))
+    # The two loads overlap, so they share the rate. On two cores, twice that makes even released brokers miss heartbeats.
+    rate = args.rate // 2
+    plain = Load(cluster, PLAIN_TOPIC, released, "--rate", str(rate))
     time.sleep(args.warm)
     if not has_security:
         plain.upgrade()
@@ -118,7 +120,7 @@ def secure_upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Rel
     certificates.log_in()
     plain.steady.phase("observe")
     cluster.cli("security", "observe")
-    secure = start_secure_clients(cluster, certificates, token, args.rate, securing)
+    secure = start_secure_clients(cluster, certificates, token, rate, securing)
     time.sleep(args.warm)
     demand_only_plain_clients_reported(cluster)
     plain_writes = plain.finish()
