@@ -108,7 +108,7 @@ def secure_upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Rel
     cluster.wait_ready()
     for topic in (PLAIN_TOPIC, TOPIC):
         make_topic(cluster, args.partitions, topic)
-    # The two loads overlap, so they share the rate. On two cores, twice that makes even released brokers miss heartbeats.
+    # The two loads overlap, so they share the rate. At twice the rate, two cores are overloaded and leaders step down.
     rate = args.rate // 2
     plain = Load(cluster, PLAIN_TOPIC, released, "--rate", str(rate))
     time.sleep(args.warm)
