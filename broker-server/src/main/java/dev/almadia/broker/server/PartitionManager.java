@@ -145,7 +145,9 @@ final class PartitionManager implements MetadataListener {
     }
     for (TopicImage topic : after.topics().values()) {
       TopicImage then = before.topics().get(topic.name());
-      if (!wasCaughtUp || then == null || then.changeRevision() != topic.changeRevision()) {
+      if (caughtUp != wasCaughtUp
+          || then == null
+          || then.changeRevision() != topic.changeRevision()) {
         follow(topic);
       }
     }
@@ -172,7 +174,7 @@ final class PartitionManager implements MetadataListener {
     List.copyOf(running.keySet()).stream().filter(image::isDeleted).forEach(this::forget);
   }
 
-  /** A replay may hold thousands of grants, and must not visit every partition for each. */
+  /** A replay may hold thousands of grants, and must not visit every topic for each. */
   private static boolean changesOnlyAccess(MetadataImage before, MetadataImage after) {
     return after.access().revision() == after.revision()
         && before.topics().equals(after.topics())
