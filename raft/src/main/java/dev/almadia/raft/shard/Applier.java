@@ -260,7 +260,7 @@ final class Applier {
   }
 
   private void load(long commitIndex) {
-    if (loading) {
+    if (loading || slot.loads().isWaiting()) {
       return;
     }
     // What is committed may not be durable here yet: a leader can be the slowest of its quorum.
@@ -276,6 +276,9 @@ final class Applier {
                       PAGE_BYTES,
                       EntryLoader.Anchor.NONE),
                   this::loaded);
+      if (!loading) {
+        slot.loads().waitForRoom(machine.isVital());
+      }
     }
   }
 

@@ -114,6 +114,11 @@ final class EntryLoader {
     heldBytes.addAndGet(-page.maxBytes());
   }
 
+  /** How many more loads may start now, if their bytes fit. */
+  int freeLoads() {
+    return limits.loadsMax() - running.get();
+  }
+
   long heldBytes() {
     return heldBytes.get();
   }

@@ -78,8 +78,8 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   /** Whether the replica has stopped; never cleared. */
   private boolean closed;
 
-  /** Whether all committed entries were applied at the end of the last turn. */
-  private boolean isApplied;
+  /** Whether the last turn applied all committed entries, or left them to the {@link LoadQueue}. */
+  private boolean mayRest;
 
   /** Last shard tick that the core has counted; lags the shard's clock while the group is idle. */
   private long passedTick;
@@ -347,11 +347,11 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
       return;
     }
     wakeTick = 0;
-    if (sleep.isAsleep() && isApplied) {
+    if (sleep.isAsleep() && mayRest) {
       return;
     }
     boolean isSpare = context.ticks.now() - passedTick <= spareTicks();
-    if (isApplied && (isSpare || maybeRepeatHeartbeats())) {
+    if (mayRest && (isSpare || maybeRepeatHeartbeats())) {
       wakeLater();
     } else {
       context.ready(this);
@@ -400,14 +400,14 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
 
   /** An entry that could not be applied is tried again with each tick. */
   private int spareTicks() {
-    return isApplied ? steady.spareTicks() : 0;
+    return mayRest ? steady.spareTicks() : 0;
   }
 
   private void wakeLater() {
     if (sleep.update()) {
       context.outboxes.announce(leadership());
     }
-    if (sleep.isAsleep() && isApplied) {
+    if (sleep.isAsleep() && mayRest) {
       return;
     }
     long tick = context.ticks.within(passedTick + spareTicks() + 1);
@@ -510,7 +510,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     // What is applied is in this round or one before it, unless the core was left with effects.
     boolean isHandedOver = !core.hasEffects();
     boolean goesOn = applier.advance(core.commitIndex());
-    isApplied = applier.appliedIndex() >= core.commitIndex();
+    mayRest = applier.appliedIndex() >= core.commitIndex() || loads.isWaiting();
     core.applied(applier.appliedIndex());
     if (isHandedOver && applier.isCheckpointDue()) {
       context.rounds.save(this, applier.takeCheckpoint());

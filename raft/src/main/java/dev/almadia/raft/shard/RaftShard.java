@@ -170,6 +170,7 @@ public final class RaftShard implements RaftAgent {
     work += drainPeers() + drainRequests();
     int ticks = clock.due(context.turnNanos);
     tick(ticks);
+    context.loadQueue.release(parts.loader().freeLoads());
     work += runReady();
     if (ticks > 0) {
       context.lateCheckpoints.save(context.ticks.now());

@@ -19,6 +19,7 @@ final class ShardContext {
   final ShardCounters counters = new ShardCounters();
   final TickWheel ticks = new TickWheel();
   final WakeQueue waking = new WakeQueue();
+  final LoadQueue loadQueue = new LoadQueue();
   final LateCheckpoints lateCheckpoints = new LateCheckpoints();
 
   /** Reused for all groups; a group is done with it before the next has its turn. */

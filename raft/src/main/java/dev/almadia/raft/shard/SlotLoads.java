@@ -31,6 +31,9 @@ final class SlotLoads {
   /** Bytes of all entries that were appended since the replica started. */
   private long appendedBytes;
 
+  /** Whether the group is in the shard's {@link LoadQueue}. */
+  private boolean isWaiting;
+
   /** The last load from the store for a follower, and the appended bytes that it has used up. */
   private record Credit(long usedBytes, long fromIndex, long nanos) {}
 
@@ -181,6 +184,21 @@ final class SlotLoads {
                     context.ready(slot);
                   }
                 }));
+  }
+
+  /** Asks for a turn when the loader has room again. */
+  void waitForRoom(boolean isVital) {
+    isWaiting = true;
+    context.loadQueue.add(this, isVital);
+  }
+
+  boolean isWaiting() {
+    return isWaiting;
+  }
+
+  void leaveLoadQueue() {
+    isWaiting = false;
+    context.ready(slot);
   }
 
   /** An entry could not be read. */

@@ -9,12 +9,14 @@ import dev.almadia.raft.testing.TestProposal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** What happens at the bounds of queues, caches and loads. */
 class BoundsTest {
   private static final long GROUP = 7;
   private static final long KIB = 1024;
+  private static final long MANY = 100;
 
   @Test
   void aFullMailboxRefusesAtOnce() {
@@ -209,6 +211,52 @@ class BoundsTest {
           }
           return true;
         });
+  }
+
+  @Test
+  void restoredGroupsWaitForTheirLoadsAndAreRefusedOnlyOnce() {
+    MemoryCluster cluster = withGroupsToReplay();
+
+    cluster.restart(3);
+
+    cluster.runUntil("the replay", 5_000, () -> replayed(cluster).size() == MANY + 1);
+    assertThat(cluster.broker(3).node().refusedLoads()).isBetween(1L, MANY + 1L);
+  }
+
+  @Test
+  void aVitalGroupIsReplayedBeforeThoseThatWait() {
+    MemoryCluster cluster = withGroupsToReplay();
+    cluster.restart(3);
+    MemoryBroker broker = cluster.broker(3);
+
+    // The first loads need no queue, the next are its head, and one more turn applies them.
+    for (int turn = 0; turn < 3; turn++) {
+      broker.node().shards().forEach(RaftShard::doWork);
+      broker.runReads();
+    }
+
+    assertThat(replayed(cluster)).contains(MANY + 1).hasSize(8);
+  }
+
+  /** Broker 3 is down, and has entries to replay in many groups. The last of them is vital. */
+  private static MemoryCluster withGroupsToReplay() {
+    MemoryCluster cluster =
+        cluster(new ShardLimits(100_000, 64 * KIB * KIB, 64 * KIB * KIB, KIB, 4, 4 * KIB * KIB));
+    LongStream.rangeClosed(1, MANY).forEach(cluster::create);
+    cluster.create(MANY + 1, true, true);
+    cluster.awaitLeaders();
+    LongStream.rangeClosed(1, MANY + 1).forEach(group -> cluster.propose(group, "x"));
+    cluster.run(500);
+    cluster.kill(3);
+    return cluster;
+  }
+
+  /** The groups that have applied an entry on broker 3. */
+  private static List<Long> replayed(MemoryCluster cluster) {
+    return cluster.broker(3).node().views().stream()
+        .filter(view -> view.appliedIndex() > 0)
+        .map(GroupView::groupId)
+        .toList();
   }
 
   private static MemoryCluster cluster(ShardLimits limits) {

@@ -135,14 +135,20 @@ public final class MemoryBroker {
         }
         work += written;
       }
-      for (Runnable read = reads.poll(); read != null; read = reads.poll()) {
-        read.run();
-        work++;
-      }
-      if (work == 0) {
+      if (work + runReads() == 0) {
         return;
       }
     }
+  }
+
+  /** Runs the reads that wait, and returns their number. */
+  public int runReads() {
+    int count = 0;
+    for (Runnable read = reads.poll(); read != null; read = reads.poll()) {
+      read.run();
+      count++;
+    }
+    return count;
   }
 
   /** Its id. */
