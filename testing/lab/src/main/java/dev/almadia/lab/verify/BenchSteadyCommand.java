@@ -51,7 +51,8 @@ import picocli.CommandLine.Option;
     name = "steady",
     description = {
       "Produce and consume at a steady rate, check every response, and report gaps."
-          + " Needs an empty topic that no other client uses.",
+          + " Needs an empty topic that no other client uses."
+          + " Each MB of heap holds the history of 1,000 records; a full heap ends the run.",
       "Exit code 0 if all writes and checks succeeded, 7 if writes failed, 1 if a"
           + " check failed."
     },
