@@ -23,6 +23,7 @@ import dev.almadia.broker.transport.http.HttpFront;
 import dev.almadia.broker.transport.http.HttpLimits;
 import dev.almadia.broker.transport.http.HttpSecurity;
 import dev.almadia.internal.v1.BrokerRegistration;
+import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.DataDirectory;
 import dev.almadia.storage.RepairingLogStore;
@@ -35,6 +36,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -241,6 +243,9 @@ public final class Broker {
 
   private void open() throws StartupException {
     SecurityState.checkStart(config, running.identity());
+    // An open port wakes the peers' sleeping Raft groups, which then call until this broker
+    // answers.
+    List<RestoredGroup> restored = store.restore();
     FileBudget files = FileBudget.of(config);
     BrokerConfig.Network network = config.network();
     GrpcServers servers =
@@ -268,7 +273,7 @@ public final class Broker {
               HttpLimits.DEFAULT.within(files.httpPort()));
     }
     openKafka(servers);
-    running.start(registration());
+    running.start(registration(), restored);
     if (running.tls().isEnabled()) {
       watchCertificates();
     }

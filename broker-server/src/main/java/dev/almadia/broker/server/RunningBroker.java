@@ -217,14 +217,13 @@ public final class RunningBroker implements ControlContext {
   }
 
   /**
-   * Restores the Raft groups and starts to look for the cluster. The ports must be open.
+   * Opens the restored Raft groups and starts to look for the cluster. The ports must be open.
    *
    * @param addresses this broker's id and addresses; its feature level is added here
    */
-  public void start(BrokerRegistration addresses) {
+  public void start(BrokerRegistration addresses, List<RestoredGroup> restored) {
     BrokerRegistration registration =
         addresses.toBuilder().setFeatureLevel(FeatureLevels.NEWEST).build();
-    List<RestoredGroup> restored = store.restore();
     RestoredGroup own = null;
     for (RestoredGroup raftGroup : restored) {
       own = raftGroup.groupId() == MetadataImage.METADATA_GROUP ? raftGroup : own;

@@ -187,7 +187,7 @@ public final class SimBroker implements BrokerWatch {
     world.network().start(process);
     try {
       life = live(process, store);
-      life.running().start(registration());
+      life.running().start(registration(), store.restore());
     } catch (RuntimeException | Error e) {
       defect("the start failed", e);
     }
