@@ -8,6 +8,7 @@ import json
 import pathlib
 import signal
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
@@ -65,7 +66,7 @@ def main() -> None:
     parser.add_argument("--java", default="", metavar="HOME", help="the JDK (default: the newest in /usr/lib/jvm)")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    measure.asked(measure.ALMADIA, "--version")  # Builds with the usual JDK.
+    subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
     use_java(args.java)
     with tempfile.TemporaryDirectory(prefix="almadia-churn-") as directory:
         new, used = (Cluster(f"{directory}/{name}", count=1) for name in ("new", "used"))

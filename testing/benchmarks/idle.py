@@ -6,6 +6,7 @@ import argparse
 import os
 import pathlib
 import signal
+import subprocess
 import sys
 import tempfile
 import time
@@ -14,8 +15,10 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE / "versus")]
 import measure  # noqa: E402
 from cluster import wait_until  # noqa: E402
+from kafka import fetch  # noqa: E402
 from kafka_cluster import KafkaCluster  # noqa: E402
-from warm_client import use_java  # noqa: E402
+from languages import class_path  # noqa: E402
+from warm_client import WarmClient, use_java  # noqa: E402
 
 BUSY = 100
 PER_TOPIC = 1000
@@ -25,6 +28,20 @@ HEAP = "-Xms512m -Xmn384m -Xmx2g"
 def create(cluster: KafkaCluster, topic: str, partitions: int) -> None:
     cluster.call("TopicService/CreateTopic", {"topic": {"topic": topic, "partitions": partitions, "replicationFactor": 3}})
     cluster.call("ConsumerService/ResolveOffsets", {"topic": topic, "position": {"latest": {}}})
+
+
+def create_idle(cluster: KafkaCluster, partitions: int) -> None:
+    """Each partition gets a record, so that a start has something to replay in it."""
+    fetch()  # It compiles WarmClient.
+    client = WarmClient(class_path(), "-XX:TieredStopAtLevel=1")
+    try:
+        for number, first in enumerate(range(0, partitions, PER_TOPIC)):
+            topic, size = f"idle-{number}", min(PER_TOPIC, partitions - first)
+            create(cluster, topic, size)
+            client.start("almadia", "bench", "produce", "--topic", topic, "--direct", "--records", size, "--record-bytes", 100,
+                         "--batch-bytes", 1, "--server", cluster.servers(), "--timeout", "30s").output()
+    finally:
+        client.stop()
 
 
 def await_sleep(cluster: KafkaCluster, partitions: int) -> None:
@@ -48,10 +65,9 @@ def run(cluster: KafkaCluster, partitions: int, seconds: int) -> None:
     cluster.launch()
     create(cluster, "busy", BUSY)
     empty_bytes, begun = resident_bytes(cluster), time.monotonic()
-    for number, first in enumerate(range(BUSY, partitions, PER_TOPIC)):
-        create(cluster, f"idle-{number}", min(PER_TOPIC, partitions - first))
+    create_idle(cluster, partitions - BUSY)
     await_sleep(cluster, partitions)
-    print(f"{partitions:,} partitions were created and asleep after {time.monotonic() - begun:.0f} s", flush=True)
+    print(f"{partitions:,} partitions were created, written and asleep after {time.monotonic() - begun:.0f} s", flush=True)
     time.sleep(seconds)
     print(f"idle brokers, % of a core: {idle_cpu(cluster, seconds)}", flush=True)
     print(f"resident memory per replica: {(resident_bytes(cluster) - empty_bytes) / partitions / measure.KIB:.1f} KiB", flush=True)
@@ -78,7 +94,7 @@ def main() -> None:
     parser.add_argument("--java", default="", metavar="HOME", help="the JDK (default: the newest in /usr/lib/jvm)")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    measure.asked(measure.ALMADIA, "--version")  # Builds with the usual JDK.
+    subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
     use_java(args.java)
     os.environ.setdefault("ALMADIA_HEAP_OPTS", HEAP)
     os.environ["ALMADIA_MAX_PARTITIONS"] = "100000"
