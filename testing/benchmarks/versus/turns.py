@@ -2,6 +2,7 @@
 """The loads, and how several warm clusters run them in turns on one machine."""
 
 import collections
+import math
 import os
 import re
 import shutil
@@ -125,7 +126,9 @@ class Turns:
         """Repeats large writes, reads and small writes until the compilers are done. Returns the figures of the large writes."""
         runs: list[Figures] = []
         begun = self.busy_seconds(who)
-        while not runs or (runs[-1]["compilerCpu"] > COMPILER_CPU_MAX and runs[-1]["after"] < seconds_max):
+        # A quick run also counts the pauses between the loads, which take about half of the time.
+        end = time.monotonic() + seconds_max if self.quick else math.inf
+        while not runs or (runs[-1]["compilerCpu"] > COMPILER_CPU_MAX and runs[-1]["after"] < seconds_max and time.monotonic() < end):
             runs.append({"after": self.busy_seconds(who) - begun, **self.once("warm-up", who, FIRST)})
             for load in WARMING:
                 self.once("warm-up", who, load)
@@ -134,7 +137,8 @@ class Turns:
         return runs
 
     def run(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
-        for who in names:
+        # A quick run does not warm up for a load whose client is cold anyway.
+        for who in () if self.quick and "cold" in load else names:
             end, quiet = self.busy_seconds(who) + (0.01 if self.quick else LOAD_WARM_SECONDS), 0
             while quiet < QUIET_RUNS and self.busy_seconds(who) < end:
                 quiet = quiet + 1 if self.once("warm-up", who, load)["compilerCpu"] <= COMPILER_CPU_MAX else 0
