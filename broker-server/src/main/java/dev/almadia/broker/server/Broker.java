@@ -243,8 +243,7 @@ public final class Broker {
 
   private void open() throws StartupException {
     SecurityState.checkStart(config, running.identity());
-    // An open port wakes the peers' sleeping Raft groups, which then call until this broker
-    // answers.
+    // This comes first, because the peers wake their sleeping Raft groups when the port opens.
     List<RestoredGroup> restored = store.restore();
     FileBudget files = FileBudget.of(config);
     BrokerConfig.Network network = config.network();

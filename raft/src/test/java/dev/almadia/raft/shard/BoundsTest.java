@@ -229,7 +229,7 @@ class BoundsTest {
     cluster.restart(3);
     MemoryBroker broker = cluster.broker(3);
 
-    // The first loads need no queue, the next are its head, and one more turn applies them.
+    // Turn 1 starts four loads, turn 2 starts four from the queue, and turn 3 applies those.
     for (int turn = 0; turn < 3; turn++) {
       broker.node().shards().forEach(RaftShard::doWork);
       broker.runReads();
