@@ -276,7 +276,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.read.allocated.bytes",
       "bytes",
-      "Memory for reads from the disk that no earlier read had left free"),
+      "Memory for reads from the disk or from other brokers that no earlier read had left free"),
   RAFT_LOADING_BYTES(
       Kind.GAUGE,
       "almadia.raft.loading.bytes",

@@ -12,10 +12,15 @@ import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.StoredBatch;
 import dev.almadia.v1.SubscribeRequest;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
+import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reads from the disk give their memory back, and none gets the bytes of another. */
+/**
+ * Reads from the disk and from other brokers give their memory back, and none gets the bytes of
+ * another.
+ */
 class PooledReadsTest {
   private static final String TOPIC = "pooled";
   private static final int RECORDS = 120;
@@ -36,9 +41,10 @@ class PooledReadsTest {
         .isTrue();
   }
 
-  @Test
-  void fetchesAndSubscriptionsReuseTheirArrays(@TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 1, LiveCluster.LIMITS)) {
+  @ParameterizedTest(name = "{0} brokers")
+  @ValueSource(ints = {1, 3})
+  void fetchesAndSubscriptionsReuseTheirArrays(int size, @TempDir Path directory) throws Exception {
+    try (LiveCluster cluster = new LiveCluster(directory, size, LiveCluster.LIMITS)) {
       cluster.createTopic(TOPIC, 1);
       for (int offset = 0; offset < RECORDS; offset++) {
         var unused =
@@ -46,10 +52,14 @@ class PooledReadsTest {
                 .produce(DataServicesTest.request(TOPIC, 0, valueAt(offset)));
       }
 
-      cluster.restartWithoutTailCache(1);
+      for (int id = 1; id <= size; id++) {
+        cluster.restartWithoutTailCache(id);
+      }
       LiveBroker leader = cluster.leaderOf(TOPIC, 0);
+      // Unless the leader is alone, this broker forwards the reads.
+      int asked = leader.equals(cluster.broker(1)) ? size : 1;
       var consumer =
-          ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(1))
+          ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(asked))
               .withWaitForReady()
               .withDeadlineAfter(Waits.HANG);
 
@@ -74,8 +84,10 @@ class PooledReadsTest {
               message -> message.getRecords().getBatchesList().forEach(PooledReadsTest::check));
 
       assertThat(leader.storeReadBytes()).isGreaterThan(3L * RECORDS * VALUE_BYTES / 2);
-      assertThat(leader.meters().get("almadia.read.allocated.bytes").functionCounter().count())
-          .isBetween(1.0, RECORDS * VALUE_BYTES / 2.0);
+      for (LiveBroker broker : List.of(leader, cluster.broker(asked))) {
+        assertThat(broker.meters().get("almadia.read.allocated.bytes").functionCounter().count())
+            .isBetween(1.0, RECORDS * VALUE_BYTES / 2.0);
+      }
     }
   }
 }

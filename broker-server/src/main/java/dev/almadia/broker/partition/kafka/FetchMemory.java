@@ -6,20 +6,6 @@ import java.util.List;
 
 /** The memory of one Kafka fetch. One thread at a time. */
 public interface FetchMemory {
-  /** For a forwarded fetch, whose sender has bounded it. */
-  FetchMemory UNBOUNDED =
-      new FetchMemory() {
-        @Override
-        public int reserve(int wantedBytes) {
-          return wantedBytes;
-        }
-
-        @Override
-        public int floorBytes() {
-          return Integer.MAX_VALUE;
-        }
-      };
-
   /**
    * Reserves memory before a read, in place of the earlier reservation. A fetch reserves 0 before
    * it waits.
@@ -29,7 +15,7 @@ public interface FetchMemory {
   int reserve(int wantedBytes);
 
   /** Takes over the memory of the results, to release it when they are sent. */
-  default void own(List<Lease> leases) {}
+  void own(List<Lease> leases);
 
   /** Whether the response may have ranges of files in place of bytes. */
   default boolean takesFiles() {

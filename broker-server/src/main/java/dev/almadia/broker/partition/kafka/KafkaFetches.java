@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.kafka;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.routing.Async;
@@ -12,6 +13,7 @@ import dev.almadia.broker.routing.ChildContexts;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -20,6 +22,7 @@ import dev.almadia.internal.v1.FetchKafkaResponse;
 import dev.almadia.internal.v1.KafkaFileRange;
 import dev.almadia.internal.v1.KafkaReadResult;
 import io.grpc.Context;
+import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -81,11 +84,14 @@ public final class KafkaFetches {
         : new LocalKafkaFetch(parts, request, memory, call.context()).start();
   }
 
-  /** Serves a proxy's fetch. */
-  public CompletableFuture<FetchKafkaResponse> fetchHere(
-      FetchKafkaRequest request, CallContext call) {
-    return fetch(request, FetchMemory.UNBOUNDED, call, broker.readPool().executor())
-        .thenApply(results -> FetchKafkaResponse.newBuilder().addAllResults(results).build());
+  /** Serves a proxy's fetch. Every transport has copied a message when its onNext returns. */
+  public void fetchHere(FetchKafkaRequest request, StreamObserver<FetchKafkaResponse> out) {
+    ForwardedMemory memory = new ForwardedMemory();
+    Answers.sendWhenDone(
+        out,
+        fetch(request, memory, CallContext.current(), broker.readPool().executor()),
+        results -> FetchKafkaResponse.newBuilder().addAllResults(results).build(),
+        sent -> memory.leases().forEach(Lease::release));
   }
 
   /** The size of the records in these results. */
@@ -106,8 +112,8 @@ public final class KafkaFetches {
     return KafkaReadResult.newBuilder().setFailure(Failures.of(error)).build();
   }
 
-  /** One leader's results, and their positions in the request. */
-  private record Answer(List<Integer> items, List<KafkaReadResult> results) {}
+  /** One leader's results, their positions in the request, and the memory that they lie in. */
+  private record Answer(List<Integer> items, List<KafkaReadResult> results, List<Lease> leases) {}
 
   /** One fetch of a proxy. One step at a time. */
   private final class ProxiedFetch {
@@ -119,6 +125,7 @@ public final class KafkaFetches {
     private final Map<Integer, List<Integer>> byLeader = new TreeMap<>();
 
     private final List<KafkaReadResult> results;
+    private final List<Lease> leases = new ArrayList<>();
 
     private ProxiedFetch(
         FetchKafkaRequest request, FetchMemory memory, LocalKafkaFetch.Parts parts) {
@@ -152,9 +159,16 @@ public final class KafkaFetches {
                 // A waiting fetch holds no records, so those that were too few are read again.
                 results.replaceAll(
                     result -> result.toBuilder().clearPieces().clearAborted().build());
+                leases.forEach(Lease::release);
+                leases.clear();
                 return bytes == 0
                     ? awaitFirst(context)
                     : awaitFirst(context).thenCompose(unused -> askAllNow(context));
+              })
+          .thenApply(
+              all -> {
+                memory.own(leases);
+                return all;
               });
     }
 
@@ -178,6 +192,7 @@ public final class KafkaFetches {
 
     private List<KafkaReadResult> merge(List<Answer> answers) {
       for (Answer answer : answers) {
+        leases.addAll(answer.leases());
         for (int i = 0; i < answer.items().size(); i++) {
           results.set(answer.items().get(i), answer.results().get(i));
         }
@@ -199,35 +214,37 @@ public final class KafkaFetches {
                     .setReadCommitted(request.getReadCommitted())
                     .build();
             answers.add(
-                ask(leader, part, context)
-                    .handle(
-                        (told, thrown) ->
+                ask(leader, items, part, context)
+                    .exceptionally(
+                        thrown ->
                             new Answer(
                                 items,
-                                told != null
-                                    ? told
-                                    : Collections.nCopies(
-                                        items.size(), failure(Async.errorOf(thrown))))));
+                                Collections.nCopies(items.size(), failure(Async.errorOf(thrown))),
+                                List.of())));
           });
       return answers;
     }
 
-    private CompletableFuture<List<KafkaReadResult>> ask(
-        int leader, FetchKafkaRequest part, Context context) {
+    private CompletableFuture<Answer> ask(
+        int leader, List<Integer> items, FetchKafkaRequest part, Context context) {
       if (leader == broker.brokerId()) {
-        return new LocalKafkaFetch(parts, part, FetchMemory.UNBOUNDED, context).start();
+        ForwardedMemory local = new ForwardedMemory();
+        return new LocalKafkaFetch(parts, part, local, context)
+            .start()
+            .thenApply(told -> new Answer(items, told, local.leases()));
       }
+      Lease lease = reads.partitions().newLease();
       Context before = context.attach();
       try {
         return leaders
             .forwarder()
             .unary(
                 Forwarder.Destination.of(leader),
-                DataMethods.FETCH_KAFKA,
+                DataMethods.readingInto(DataMethods.FETCH_KAFKA, lease::take),
                 part,
                 Forwarder.Effect.READ,
                 broker.deadlineAfter(part.getMaxWaitMs() + FORWARD_MARGIN_MS))
-            .thenApply(FetchKafkaResponse::getResultsList);
+            .thenApply(told -> new Answer(items, told.getResultsList(), List.of(lease)));
       } finally {
         context.detach(before);
       }

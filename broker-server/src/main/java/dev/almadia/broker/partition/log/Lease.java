@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pooled memory that the batches of one scan lie in. Its owner releases it once they are copied
- * to the transport. One thread at a time.
+ * The pooled memory that the batches of one scan, or of one forwarded read, lie in. Its owner
+ * releases it once they are copied to the transport. One thread at a time.
  */
 public final class Lease implements ReadBuffers {
   /** For batches that lie in no pooled memory. */

@@ -50,7 +50,7 @@ public final class LocalPartitions {
   final Limits limits;
   final ProduceMeters meters;
   final UnfinishedEntries unfinished = new UnfinishedEntries(UNFINISHED_BYTES_MAX);
-  final ArrayPool arrays =
+  private final ArrayPool arrays =
       new ArrayPool(Math.min(POOLED_BYTES_MAX, Runtime.getRuntime().maxMemory() / 16));
   private final ReadPool filterLane;
   private final PartitionTransactions transactions;
@@ -90,6 +90,11 @@ public final class LocalPartitions {
   /** Whether this broker has a replica, even a damaged one. */
   public boolean isOpen(long raftGroupId) {
     return open.containsKey(raftGroupId);
+  }
+
+  /** Pooled memory for the records of one read. */
+  public Lease newLease() {
+    return new Lease(arrays);
   }
 
   public LocalSegments segments() {

@@ -200,8 +200,7 @@ public final class Partition {
 
   /** As {@link #scan}, into pooled memory. The caller owns the scan's {@link Scan#lease}. */
   public Scan scanLeased(GroupView view, Scan.Range range, Scan.Sink sink) {
-    Scan scan =
-        segments.withList(list -> reader.scan(view, list, range, sink, new Lease(shared.arrays)));
+    Scan scan = segments.withList(list -> reader.scan(view, list, range, sink, shared.newLease()));
     scan.shrink();
     return scan;
   }

@@ -181,8 +181,8 @@ public final class PartitionReader {
     private final RetryBudget budget;
     private final Deadline waitUntil;
 
-    /** That of the last local attempt. It is set before that attempt completes. */
-    private Lease lease = Lease.NONE;
+    /** That of the last attempt. It is set when it is filled, before that attempt completes. */
+    private volatile Lease lease = Lease.NONE;
 
     private boolean needsLeader =
         spec.getConsistency() != ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS;
@@ -303,14 +303,20 @@ public final class PartitionReader {
               .clearConsistency()
               .clearMaxStalenessMs()
               .build();
+      Lease forwarded = reads.partitions().newLease();
       return leaders
           .forwarder()
           .unary(
               Leaders.at(brokerId, topic).onBehalfOf(call.caller()),
-              DataMethods.FETCH,
+              DataMethods.readingInto(DataMethods.FETCH, forwarded::take),
               request,
               Forwarder.Effect.READ,
-              broker.deadlineAfter(waitMs + FORWARD_MARGIN_MS));
+              broker.deadlineAfter(waitMs + FORWARD_MARGIN_MS))
+          .thenApply(
+              response -> {
+                hold(forwarded);
+                return response;
+              });
     }
 
     /** Corruption is retried, because a leader with a damaged log hands over if it can. */
@@ -322,8 +328,8 @@ public final class PartitionReader {
               || error.reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     }
 
-    void hold(Lease ofScan) {
-      lease = ofScan;
+    void hold(Lease filled) {
+      lease = filled;
     }
 
     FetchRequest spec() {

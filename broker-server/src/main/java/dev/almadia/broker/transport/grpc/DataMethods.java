@@ -36,6 +36,8 @@ import dev.almadia.v1.SubscribeRequest;
 import dev.almadia.v1.TransactionServiceGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
+import java.nio.ByteBuffer;
+import java.util.function.IntFunction;
 
 /**
  * Descriptors of the public data methods that leave records undecoded. Names and wire format are
@@ -102,6 +104,20 @@ public final class DataMethods {
       ConsumerServiceGrpc.getGetLatestMethod();
 
   private DataMethods() {}
+
+  /**
+   * A fetch method for one call, whose response lies in the caller's memory.
+   *
+   * @param memory gives a buffer in an array, with so many bytes remaining. The transport's thread
+   *     uses it until the call has ended.
+   */
+  public static <Q, R extends Message> MethodDescriptor<Q, R> readingInto(
+      MethodDescriptor<Q, R> method, IntFunction<ByteBuffer> memory) {
+    return method.toBuilder()
+        .setResponseMarshaller(
+            ((SharingMarshaller<R>) method.getResponseMarshaller()).readingInto(memory))
+        .build();
+  }
 
   /** TransactionService with its generated schema. */
   public static ServiceDescriptor transactionService() {

@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.grpc;
 import io.grpc.KnownLength;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 
 /** Reads the stream of one serialized message. */
 public final class MessageBytes {
@@ -15,9 +16,15 @@ public final class MessageBytes {
       return stream.readAllBytes();
     }
     byte[] bytes = new byte[stream.available()];
-    if (stream.readNBytes(bytes, 0, bytes.length) != bytes.length) {
+    fill(ByteBuffer.wrap(bytes), stream);
+    return bytes;
+  }
+
+  /** Fills what remains of a buffer in an array. Its position stays. */
+  static void fill(ByteBuffer bytes, InputStream stream) throws IOException {
+    int offset = bytes.arrayOffset() + bytes.position();
+    if (stream.readNBytes(bytes.array(), offset, bytes.remaining()) != bytes.remaining()) {
       throw new IOException("a message is shorter than it says");
     }
-    return bytes;
   }
 }

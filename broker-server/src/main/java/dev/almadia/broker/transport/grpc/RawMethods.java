@@ -30,8 +30,9 @@ final class RawMethods {
     }
   }
 
-  private static final Map<MethodDescriptor<?, ?>, MethodDescriptor<InputStream, InputStream>>
-      KNOWN = new ConcurrentHashMap<>();
+  /** By name, because a fetch has a descriptor for each call. */
+  private static final Map<String, MethodDescriptor<InputStream, InputStream>> KNOWN =
+      new ConcurrentHashMap<>();
 
   private RawMethods() {}
 
@@ -41,10 +42,11 @@ final class RawMethods {
    * closed the transport's stream.
    */
   static MethodDescriptor<InputStream, InputStream> of(MethodDescriptor<?, ?> method) {
-    MethodDescriptor<InputStream, InputStream> known = KNOWN.get(method);
+    MethodDescriptor<InputStream, InputStream> known = KNOWN.get(method.getFullMethodName());
     return known != null
         ? known
         : KNOWN.computeIfAbsent(
-            method, one -> one.toBuilder(new Bytes(false), new Bytes(true)).build());
+            method.getFullMethodName(),
+            name -> method.toBuilder(new Bytes(false), new Bytes(true)).build());
   }
 }

@@ -23,6 +23,7 @@ import dev.almadia.internal.v1.KafkaDataServiceGrpc;
 import dev.almadia.internal.v1.KafkaTransactionRequest;
 import dev.almadia.simulation.kernel.SimProcess;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -74,7 +75,8 @@ public final class SimKafkaData {
     return ServerServiceDefinition.builder(KafkaDataServiceGrpc.SERVICE_NAME)
         .addMethod(KafkaDataServiceGrpc.getAppendKafkaMethod(), Answers.unary(this::append))
         .addMethod(
-            KafkaDataServiceGrpc.getFetchKafkaMethod(), Answers.unary(data.fetches()::fetchHere))
+            KafkaDataServiceGrpc.getFetchKafkaMethod(),
+            ServerCalls.asyncUnaryCall(data.fetches()::fetchHere))
         .addMethod(
             KafkaDataServiceGrpc.getResolveKafkaMethod(),
             Answers.unary(data.offsets()::resolveHere))
