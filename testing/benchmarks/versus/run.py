@@ -33,7 +33,7 @@ PORT = "almadia-kafka-port"
 TUNED = "kafka-tuned"
 QUICK = ("1KiB-16p-128KiB", "1KiB-1p-128KiB", "cached-16p", "5000/s-16p", "new-jvm-500/s")
 TLS = ("1KiB-16p-128KiB", "cached-16p")
-QUICK_WARM_SECONDS = 170
+QUICK_WARM_SECONDS = 130
 # These loads are measured again after the soak.
 REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
 # The report opens with these loads: name, description, figure.
@@ -71,7 +71,7 @@ SETTINGS = """\
 - Kafka's own load tools drive it, except at fixed rates. They read records from a file, since generating them would take most of their time.
 - Almadia's brokers use the defaults of `almadia`. Both systems run on the same Java with both JIT compilers.
 - The load tools of both run in long-lived JVMs with the same options. Each system warms up until its compilers use less than {warm_cpu} % of a core,
-  for at most `--warm` seconds, and again before each load. They used {compilers:.0f} % in the median run (`compilerCpu` in `versus.json`).
+  for at most `--warm` seconds, and again before each load (`--quick`: only once before a write load). They used {compilers:.0f} % in the median run (`compilerCpu` in `versus.json`).
 - Both clients receive single records and batch them{prepared}.
 - Both clients buffer up to 32 MiB, their default, and linger 5 ms, except at fixed rates without `5ms`. At full speed, latency is mostly time
   in that buffer, and Kafka reports it in whole milliseconds.

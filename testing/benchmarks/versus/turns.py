@@ -53,12 +53,14 @@ LOADS: dict[str, Load] = {
 }
 COLD_SECONDS = 10
 FIRST = LOADS["1KiB-16p-128KiB"]
-WARMING = [FIRST, {**LOADS["cached-16p"], "records": 300_000}, LOADS["5000/s-16p"]]
+WARMING = [FIRST, LOADS["5000/s-16p"]]
 # A system is warm when its JIT compilers use less than this, in per cent of a core.
 COMPILER_CPU_MAX = 10
 # The warm-up before each load ends after so many quiet runs in a row, because compilers work in waves; or after so many seconds.
 QUIET_RUNS = 2
 LOAD_WARM_SECONDS = 60
+# Compilers count calls, and a read of a GB makes few. Three Almadia brokers are warm after about 40 GB.
+READ_WARM_SECONDS = 80
 # A topic with more bytes is deleted after its run. A virtual disk may stall for seconds once it has taken several GB.
 TOPIC_BYTES_MAX = 5e8
 # A p99 varies most from run to run, so loads at a fixed rate get this many more rounds.
@@ -72,7 +74,7 @@ class Turns:
     """Systems have the methods of `almadia.Almadia`. Several names may share the processes of one cluster."""
 
     def __init__(self, systems: dict[str, Any], rounds: int, seconds: int, quick: bool = False) -> None:
-        """A quick run warms up once before each load, and has no more rounds at fixed rates."""
+        """A quick run warms up only once before each write load, and has no more rounds at fixed rates."""
         self.quick = quick
         self.systems = systems
         self.rounds = rounds
@@ -123,7 +125,7 @@ class Turns:
             time.sleep(0.3)
 
     def warm(self, who: str, seconds_max: int) -> list[Figures]:
-        """Repeats large writes, reads and small writes until the compilers are done. Returns the figures of the large writes."""
+        """Repeats large and small writes until the compilers are done. Returns the figures of the large writes."""
         runs: list[Figures] = []
         begun = self.busy_seconds(who)
         # A quick run also counts the pauses between the loads, which take about half of the time.
@@ -139,7 +141,8 @@ class Turns:
     def run(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
         # A quick run does not warm up for a load whose client is cold anyway.
         for who in () if self.quick and "cold" in load else names:
-            end, quiet = self.busy_seconds(who) + (0.01 if self.quick else LOAD_WARM_SECONDS), 0
+            seconds_max = READ_WARM_SECONDS if load["kind"] == "cached" else 0.01 if self.quick else LOAD_WARM_SECONDS
+            end, quiet = self.busy_seconds(who) + seconds_max, 0
             while quiet < QUIET_RUNS and self.busy_seconds(who) < end:
                 quiet = quiet + 1 if self.once("warm-up", who, load)["compilerCpu"] <= COMPILER_CPU_MAX else 0
         results: dict[str, list[Figures]] = {who: [] for who in names}
