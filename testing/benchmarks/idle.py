@@ -25,9 +25,15 @@ PER_TOPIC = 1000
 HEAP = "-Xms512m -Xmn384m -Xmx2g"
 
 
+def end_offsets(cluster: KafkaCluster, topic: str) -> list[int]:
+    """Waits for the leaders."""
+    told = cluster.call("ConsumerService/ResolveOffsets", {"topic": topic, "position": {"latest": {}}})
+    return [int(partition.get("offset", 0)) for partition in told["offsets"]]
+
+
 def create(cluster: KafkaCluster, topic: str, partitions: int) -> None:
     cluster.call("TopicService/CreateTopic", {"topic": {"topic": topic, "partitions": partitions, "replicationFactor": 3}})
-    cluster.call("ConsumerService/ResolveOffsets", {"topic": topic, "position": {"latest": {}}})
+    end_offsets(cluster, topic)
 
 
 def create_idle(cluster: KafkaCluster, partitions: int) -> None:
@@ -40,6 +46,8 @@ def create_idle(cluster: KafkaCluster, partitions: int) -> None:
             create(cluster, topic, size)
             client.start("almadia", "bench", "produce", "--topic", topic, "--direct", "--records", size, "--record-bytes", 100,
                          "--batch-bytes", 1, "--server", cluster.servers(), "--timeout", "30s").output()
+            if 0 in end_offsets(cluster, topic):
+                raise measure.Failed(f"a partition of {topic} got no record")
     finally:
         client.stop()
 
