@@ -288,7 +288,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.raft.refused.loads",
       "reads",
-      "Reads for lagging replicas that were delayed because too many were running"),
+      "Log reads, for a lagging replica or a replay, that waited because too many ran"),
   READ_QUEUE(Kind.GAUGE, "almadia.read.queue", "reads", "Reads that wait for a read thread"),
   READ_ACTIVE(Kind.GAUGE, "almadia.read.active", "threads", "Busy read threads"),
   TIMER_QUEUE(Kind.GAUGE, "almadia.timer.queue", "tasks", "Scheduled timer tasks"),
