@@ -33,6 +33,7 @@ PORT = "almadia-kafka-port"
 TUNED = "kafka-tuned"
 QUICK = ("1KiB-16p-128KiB", "1KiB-1p-128KiB", "cached-16p", "5000/s-16p", "new-jvm-500/s")
 TLS = ("1KiB-16p-128KiB", "cached-16p")
+WARM_SECONDS = 300
 QUICK_WARM_SECONDS = 130
 # These loads are measured again after the soak.
 REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
@@ -71,7 +72,8 @@ SETTINGS = """\
 - Kafka's own load tools drive it, except at fixed rates. They read records from a file, since generating them would take most of their time.
 - Almadia's brokers use the defaults of `almadia`. Both systems run on the same Java with both JIT compilers.
 - The load tools of both run in long-lived JVMs with the same options. Each system warms up until its compilers use less than {warm_cpu} % of a core,
-  for at most `--warm` seconds, and again before each load (`--quick`: only once before a write load). They used {compilers:.0f} % in the median run (`compilerCpu` in `versus.json`).
+  for at most `--warm` seconds, and again before each load. With `--quick`, a write load gets only one such run.
+  The compilers used {compilers:.0f} % in the median run (`compilerCpu` in `versus.json`).
 - Both clients receive single records and batch them{prepared}.
 - Both clients buffer up to 32 MiB, their default, and linger 5 ms, except at fixed rates without `5ms`. At full speed, latency is mostly time
   in that buffer, and Kafka reports it in whole milliseconds.
@@ -263,7 +265,8 @@ def main():
     parser.add_argument("--tls", action="store_true", help="a quick run of one write and one read load, with TLS on all links")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load and system")
     parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
-    parser.add_argument("--warm", type=int, default=300, help="longest warm-up of each system, in seconds")
+    parser.add_argument("--warm", type=int,
+                        help=f"longest warm-up of each system, in seconds (default {WARM_SECONDS}; quick {QUICK_WARM_SECONDS})")
     parser.add_argument("--soak", type=int, default=30, help="minutes of load on Almadia after which some loads are repeated; 0 for none")
     parser.add_argument("--java", default="", metavar="HOME", help="the JDK for both systems (default: the newest in /usr/lib/jvm)")
     parser.add_argument("--load", action="append", choices=LOADS, help="only these (default: all)")
@@ -275,7 +278,9 @@ def main():
         args.quick, args.load = True, args.load or TLS
     if args.quick:
         args.load, args.soak, args.log_store = args.load or QUICK, 0, False
-        args.warm, args.seconds = min(args.warm, QUICK_WARM_SECONDS), min(args.seconds, 3)
+        args.seconds = min(args.seconds, 3)
+    if args.warm is None:
+        args.warm = QUICK_WARM_SECONDS if args.quick else WARM_SECONDS
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
     use_java(args.java)
