@@ -27,7 +27,8 @@ from cluster import Cluster  # noqa: E402
 PARTITIONS = 16
 RETENTION = "64MiB"
 COLUMNS = {"mbPerSecond": "MB/s", "p50": "p50 ms", "p99": "p99 ms", "max": "max ms", "rssMiB": "memory of the largest broker, MiB",
-           "heapMiB": "least heap seen, MiB", "diskMiB": "disk of all brokers, MiB"}
+           "heapMiB": "least heap seen, MiB", "diskMiB": "disk of all brokers, MiB", "brokerCpu": "brokers, % of a core",
+           "stolenCpu": "taken by the host, % of a core"}
 
 
 def heap_bytes(cluster, broker):
@@ -57,12 +58,16 @@ class Sampler(threading.Thread):
         while not self.stopped.wait(2):
             heap = max(heap_bytes(self.cluster, b) for b in self.cluster.ids)
             self.samples.append((time.time(), max(self.cluster.rss_bytes(b) for b in self.cluster.ids) / MIB, heap / MIB,
-                                 measure.disk_bytes(self.cluster.directory) / MIB))
+                                 measure.disk_bytes(self.cluster.directory) / MIB,
+                                 sum(self.cluster.cpu_seconds(b) for b in self.cluster.ids), measure.stolen_seconds()))
 
     def between(self, start, end):
-        """Largest memory, least heap, largest disk."""
+        """Largest memory, least heap, largest disk, and processor time."""
         seen = [sample for sample in self.samples if start <= sample[0] < end] or self.samples[-1:]
-        return {"rssMiB": max(s[1] for s in seen), "heapMiB": min(s[2] for s in seen), "diskMiB": max(s[3] for s in seen)}
+        first, last = seen[0], seen[-1]
+        brokers, stolen = (100 * (last[i] - first[i]) / max(last[0] - first[0], 1) for i in (4, 5))
+        return {"rssMiB": max(s[1] for s in seen), "heapMiB": min(s[2] for s in seen), "diskMiB": max(s[3] for s in seen),
+                "brokerCpu": brokers, "stolenCpu": stolen}
 
 
 def peak(cluster, seconds):

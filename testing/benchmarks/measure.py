@@ -68,6 +68,11 @@ def machine_seconds():
     return (user + nice + system + irq + softirq + steal) / os.sysconf("SC_CLK_TCK")
 
 
+def stolen_seconds():
+    """How long the host of a virtual machine has kept its processors waiting."""
+    return int(pathlib.Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK")
+
+
 def disk_bytes(directory):
     total = 0
     for folder, _, names in os.walk(directory):
