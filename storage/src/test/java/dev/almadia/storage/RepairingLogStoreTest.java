@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
 
 /** A merge meets a damaged block. Groups 2 and 6 share a family; 3 has another one. */
 class RepairingLogStoreTest {
@@ -40,6 +41,7 @@ class RepairingLogStoreTest {
   private final Map<Long, Long> lastIndexes = new HashMap<>();
   private DataDirectory directory;
   private RepairingLogStore store;
+  private boolean isDamaged;
 
   @BeforeEach
   void open() {
@@ -64,7 +66,10 @@ class RepairingLogStoreTest {
     assertThat(reports).as("reports of one round, even during a repair").hasValue(1);
   }
 
-  /** One file more in each family. */
+  /**
+   * One file more in each family. The new file may start a merge that meets damage before the flush
+   * has returned. RocksDB then gives the merge's error to the flush, and again to the next write.
+   */
   private void writeFiles() throws RocksDBException {
     for (long groupId : new long[] {2, 3, 6}) {
       appendTo(groupId, PAYLOAD_BYTES);
@@ -72,6 +77,10 @@ class RepairingLogStoreTest {
     try (FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
       RocksFiles files = store.opened().files();
       files.db().flush(wait, files.all());
+    } catch (RocksDBException e) {
+      if (!isDamaged || e.getStatus().getCode() != Status.Code.Corruption) {
+        throw e;
+      }
     }
   }
 
@@ -87,15 +96,22 @@ class RepairingLogStoreTest {
       }
     }
     assertThat(found).isEqualTo(1);
+    isDamaged = true;
+  }
+
+  /** The next file starts a merge. */
+  private void writeDamagedFiles() throws RocksDBException {
+    writeFiles();
+    flipEntry(2, 3);
+    for (int files = 2; files < MERGED_FILES; files++) {
+      writeFiles();
+    }
   }
 
   /** Group 3 is written until a merge has found it. */
   private void letMergeMeetDamage() throws RocksDBException {
+    writeDamagedFiles();
     writeFiles();
-    flipEntry(2, 3);
-    for (int files = 1; files < MERGED_FILES; files++) {
-      writeFiles();
-    }
     writeUntil(() -> !store.harmedReplicas().isEmpty());
   }
 
@@ -132,6 +148,31 @@ class RepairingLogStoreTest {
     assertThat(countOf(3)).isEqualTo(lastIndexes.get(3L).intValue());
     assertThat(store.read(2, ENTRIES + 1, lastIndexes.get(2L), Long.MAX_VALUE)).isNotEmpty();
     assertThatThrownBy(() -> countOf(2)).isInstanceOf(StoreException.class);
+  }
+
+  /** The store flushes by itself, after a round or on a timer. */
+  @Test
+  void aFlushAfterTheFailedMergeLeavesTheRepairToTheNextWrite() throws RocksDBException {
+    writeDamagedFiles();
+    appendTo(2, PAYLOAD_BYTES);
+    appendTo(3, PAYLOAD_BYTES);
+    RocksFiles files = store.opened().files();
+    try (FlushOptions soon = new FlushOptions().setWaitForFlush(false)) {
+      files.db().flush(soon, files.log(2));
+    }
+    Waiting.until(() -> files.backgroundErrors().areThere(files.db()));
+
+    files.flush();
+    store.makeRoom();
+    try (FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
+      assertThatThrownBy(() -> files.db().flush(wait, files.all()))
+          .as("a flush that waits")
+          .hasMessageContaining("checksum mismatch");
+    }
+    appendTo(3, 10);
+
+    assertThat(store.harmedReplicas()).isEqualTo(Map.of(2L, SELF, 6L, SELF));
+    assertThat(countOf(3)).isEqualTo(lastIndexes.get(3L).intValue());
   }
 
   @Test
