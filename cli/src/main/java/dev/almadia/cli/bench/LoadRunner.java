@@ -9,6 +9,7 @@ import dev.almadia.cli.text.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the threads of a load, and tracks progress, intervals, and CPU time after the warm-up. One
@@ -66,6 +67,7 @@ final class LoadRunner {
       }
     }
     processors.end(figures.allBytes());
+    say(figures.lastInterval());
   }
 
   private void look() {
@@ -78,7 +80,10 @@ final class LoadRunner {
       isWarm = true;
       processors.begin(figures.allBytes());
     }
-    String interval = figures.nextInterval();
+    say(figures.nextInterval());
+  }
+
+  private void say(@Nullable String interval) {
     if (interval != null) {
       console.say(interval);
     }

@@ -125,9 +125,21 @@ final class LoadStats {
 
   /** Closes the present interval if its time is over; tells its figures then. */
   @Nullable String nextInterval() {
+    return closeInterval(intervalNanos);
+  }
+
+  /**
+   * Closes the last interval when the load has ended. Each earlier one was closed a little late, so
+   * it is shorter. A rest below half an interval would say little, and is left out.
+   */
+  @Nullable String lastInterval() {
+    return closeInterval(intervalNanos / 2);
+  }
+
+  private @Nullable String closeInterval(long nanosMin) {
     long now = nanoTime.getAsLong();
     Latencies took = latest;
-    if (took == null || now - intervalStartNanos < intervalNanos) {
+    if (took == null || now - intervalStartNanos < nanosMin) {
       return null;
     }
     latest = new Latencies();

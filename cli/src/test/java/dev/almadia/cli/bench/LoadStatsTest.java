@@ -22,6 +22,7 @@ class LoadStatsTest {
       nanos += Duration.ofMillis(40).toNanos();
       var unused = stats.nextInterval();
     }
+    var unused = stats.lastInterval();
     JsonObject tree = new JsonObject();
     stats.addThroughput(tree, new Table("FIGURE", "VALUE"), false);
     stats.addIntervals(tree);
@@ -49,5 +50,13 @@ class LoadStatsTest {
     assertThat(figuresOfLoad().getAsJsonArray("intervals"))
         .extracting(each -> each.getAsJsonObject().get("recordsPerSecond").getAsDouble())
         .containsExactly(25.0, 25.0, 25.0, 25.0, 25.0);
+  }
+
+  @Test
+  void theLastIntervalIsReportedAlthoughTheOthersClosedLate() {
+    time.duration = Duration.ofMillis(2_910);
+    time.interval = Duration.ofMillis(970);
+
+    assertThat(figuresOfLoad().getAsJsonArray("intervals")).hasSize(3);
   }
 }
