@@ -13,8 +13,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A pool of connections to one broker, for streams and long polls. Thread-safe.
@@ -64,17 +66,32 @@ final class StreamConnections extends Channel {
   public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
     Connection connection = take();
     return new SimpleForwardingClientCall<>(connection.channel.newCall(method, options)) {
+      private final AtomicBoolean isOver = new AtomicBoolean();
+
       @Override
       public void start(Listener<R> listener, Metadata headers) {
         super.start(
             new SimpleForwardingClientCallListener<>(listener) {
               @Override
               public void onClose(Status status, Metadata trailers) {
-                giveBack(connection);
+                over();
                 super.onClose(status, trailers);
               }
             },
             headers);
+      }
+
+      /** gRPC reports no end if the connection broke while the call had unread messages. */
+      @Override
+      public void cancel(@Nullable String message, @Nullable Throwable cause) {
+        super.cancel(message, cause);
+        over();
+      }
+
+      private void over() {
+        if (!isOver.getAndSet(true)) {
+          giveBack(connection);
+        }
       }
     };
   }
