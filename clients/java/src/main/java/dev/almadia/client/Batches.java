@@ -3,7 +3,6 @@ package dev.almadia.client;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.codec.CodecException;
@@ -103,10 +102,7 @@ public final class Batches {
     OpaqueStoredBatch batch = OpaqueStoredBatch.getDefaultInstance();
     try {
       // The batch shares its bytes, which nobody keeps; records get their own.
-      CodedInputStream in = bytes.newCodedInput();
-      in.enableAliasing(true);
-      batch = OpaqueStoredBatch.parseFrom(in);
-      in.checkLastTagWas(0);
+      batch = SharingMarshaller.parse(OpaqueStoredBatch.parser(), bytes);
       set = RecordSet.parseFrom(checkedRecords(partition, batch));
     } catch (IOException e) {
       throw bad(Status.Code.DATA_LOSS, partition, batch, "is garbage");

@@ -5,7 +5,6 @@ import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueProduceRequest;
 import dev.almadia.internal.v1.OpaqueProduceStreamRequest;
-import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.v1.ConsumeRequest;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.FetchRequest;
@@ -15,6 +14,7 @@ import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.SubscribeRequest;
 import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoUtils;
+import java.util.concurrent.Semaphore;
 
 /**
  * Descriptors of the RPCs that carry records, with the records as opaque bytes. Records are thus
@@ -41,12 +41,15 @@ final class OpaqueMethods {
                   ProtoUtils.marshaller(OpaqueFetchResponse.getDefaultInstance())))
           .build();
 
-  static final MethodDescriptor<SubscribeRequest, OpaqueSubscribeResponse> SUBSCRIBE =
+  /** All subscriptions of this process may keep so many bytes in the transport's buffers. */
+  static final int SUBSCRIBED_DIRECT_BYTES_MAX = 32 << 20;
+
+  static final Semaphore SUBSCRIBED_DIRECT_BYTES = new Semaphore(SUBSCRIBED_DIRECT_BYTES_MAX);
+
+  static final MethodDescriptor<SubscribeRequest, RawMessage> SUBSCRIBE =
       ConsumerServiceGrpc.getSubscribeMethod().toBuilder(
               ProtoUtils.marshaller(SubscribeRequest.getDefaultInstance()),
-              new SharingMarshaller<>(
-                  OpaqueSubscribeResponse.parser(),
-                  ProtoUtils.marshaller(OpaqueSubscribeResponse.getDefaultInstance())))
+              new RawMessage.Receiver(SUBSCRIBED_DIRECT_BYTES))
           .build();
 
   static final MethodDescriptor<ConsumeRequest, OpaqueConsumeResponse> CONSUME =

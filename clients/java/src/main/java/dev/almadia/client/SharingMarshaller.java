@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
@@ -29,18 +30,22 @@ record SharingMarshaller<M extends Message>(Parser<M> parser, Marshaller<M> plai
     }
     try {
       byte[] bytes = new byte[stream.available()];
-      CodedInputStream in =
-          UnsafeByteOperations.unsafeWrap(bytes, 0, stream.readNBytes(bytes, 0, bytes.length))
-              .newCodedInput();
-      in.enableAliasing(true);
-      M message = parser.parseFrom(in);
-      in.checkLastTagWas(0);
-      return message;
+      int length = stream.readNBytes(bytes, 0, bytes.length);
+      return parse(parser, UnsafeByteOperations.unsafeWrap(bytes, 0, length));
     } catch (IOException e) {
       throw Status.INTERNAL
           .withDescription("Invalid protobuf byte sequence")
           .withCause(e)
           .asRuntimeException();
     }
+  }
+
+  /** Parses a message whose byte strings point into these bytes. */
+  static <M> M parse(Parser<M> parser, ByteString bytes) throws IOException {
+    CodedInputStream in = bytes.newCodedInput();
+    in.enableAliasing(true);
+    M message = parser.parseFrom(in);
+    in.checkLastTagWas(0);
+    return message;
   }
 }

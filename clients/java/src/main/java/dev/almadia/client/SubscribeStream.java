@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.SubscribeRequest;
 import io.grpc.CallOptions;
@@ -38,9 +37,7 @@ final class SubscribeStream {
    * @param failure why it ended; null if it did not
    */
   record Event(
-      SubscribeStream from,
-      @Nullable OpaqueSubscribeResponse message,
-      @Nullable AlmadiaException failure) {}
+      SubscribeStream from, @Nullable RawMessage message, @Nullable AlmadiaException failure) {}
 
   private final BrokerConnections.Target target;
   private final boolean isDirect;
@@ -53,10 +50,13 @@ final class SubscribeStream {
   /** When a message was asked for that has not come yet; 0 if none is. Any thread. */
   private final AtomicLong askedNanos = new AtomicLong();
 
-  private @Nullable ClientCall<SubscribeRequest, OpaqueSubscribeResponse> call;
+  private @Nullable ClientCall<SubscribeRequest, RawMessage> call;
 
   /** Set by the reading thread, or by another one that closes the subscription. */
   private volatile boolean isOver;
+
+  /** Set by gRPC's thread. The reader has taken all earlier messages. */
+  private volatile @Nullable RawMessage newest;
 
   /**
    * A stream that has not begun.
@@ -196,18 +196,33 @@ final class SubscribeStream {
       call.cancel("closed by the reader", null);
       call = null;
     }
+    // gRPC reports no end if the connection broke while it had further messages.
+    releaseBuffers();
+  }
+
+  private void releaseBuffers() {
+    RawMessage message = newest;
+    if (message != null) {
+      message.moveToHeap();
+    }
   }
 
   /** gRPC's threads call it. */
-  private final class Inbound extends ClientCall.Listener<OpaqueSubscribeResponse> {
+  private final class Inbound extends ClientCall.Listener<RawMessage> {
     @Override
-    public void onMessage(OpaqueSubscribeResponse message) {
+    public void onMessage(RawMessage message) {
+      newest = message;
+      if (isOver) {
+        releaseBuffers();
+      }
       askedNanos.set(0);
       events.accept(new Event(SubscribeStream.this, message, null));
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      // The reader may never poll again.
+      releaseBuffers();
       Status told = status.isOk() ? Status.UNAVAILABLE.withDescription("stream ended") : status;
       events.accept(
           new Event(

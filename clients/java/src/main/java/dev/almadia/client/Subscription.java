@@ -11,6 +11,7 @@ import dev.almadia.v1.GoingAway;
 import dev.almadia.v1.SubscribeProgress;
 import dev.almadia.v1.SubscribeRequest;
 import io.grpc.Status;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -336,7 +337,18 @@ public final class Subscription implements AutoCloseable {
     return null;
   }
 
-  private @Nullable Chunk take(SubscribeStream from, OpaqueSubscribeResponse message) {
+  private @Nullable Chunk take(SubscribeStream from, RawMessage raw) {
+    OpaqueSubscribeResponse message;
+    try {
+      message = SharingMarshaller.parse(OpaqueSubscribeResponse.parser(), raw.take());
+    } catch (IOException e) {
+      // gRPC cancels a call whose response it cannot parse.
+      Status status = Status.CANCELLED.withDescription("Failed to read message.").withCause(e);
+      failed(
+          from,
+          AlmadiaException.ofRead(status.asException(), "Subscribe", from.target().address()));
+      return null;
+    }
     Chunk chunk = null;
     switch (message.getMessageCase()) {
       case RECORDS -> {

@@ -39,7 +39,9 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
  */
 final class ReadCluster implements AutoCloseable {
   private static final int RECORDS_PER_MESSAGE = 10;
-  private static final ByteString PADDING = ByteString.copyFrom(new byte[1_000]);
+
+  /** Messages are large enough to stay in the transport's buffers. */
+  private static final ByteString PADDING = ByteString.copyFrom(new byte[2_000]);
 
   private final List<Node> nodes = new ArrayList<>();
 
