@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A long run at a share of what the cluster can carry: throughput, latency, memory and disk must stay as they are.
 
-Exit code 1 if they do not. Figures of each interval go to standard output and, with --out, as a report with a chart to a directory.
+Exit code 1 if they do not. It is 11, inconclusive, if only the p99 rose and the machine itself became slower.
+Figures of each interval go to standard output and, with --out, as a report with a chart to a directory.
 """
 
 import argparse
@@ -18,17 +19,29 @@ import threading
 import time
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE), str(HERE / "versus")]
 import measure  # noqa: E402
 from chart import lines  # noqa: E402
 from measure import MIB, bench, figures, table  # noqa: E402
 from cluster import Cluster  # noqa: E402
+from warm_client import use_java  # noqa: E402
 
 PARTITIONS = 16
 RETENTION = "64MiB"
 COLUMNS = {"mbPerSecond": "MB/s", "p50": "p50 ms", "p99": "p99 ms", "max": "max ms", "rssMiB": "memory of the largest broker, MiB",
            "heapMiB": "least heap seen, MiB", "diskMiB": "disk of all brokers, MiB", "brokerCpu": "brokers, % of a core",
-           "stolenCpu": "taken by the host, % of a core"}
+           "stolenCpu": "taken by the host, % of a core", "loopMs": "processor time of a fixed loop, ms", "syncMs": "longest sync of a plain file, ms"}
+# The machine counts as slower if the fixed loop takes this much longer.
+SLOWER = 1.1
+EXIT_CODES = {"yes": 0, "inconclusive": 11, "**no**": 1}
+
+
+def loop_ms():
+    """A virtual processor that shares its core is slower, although no time counts as stolen."""
+    start = time.thread_time()
+    sum(range(300_000))
+    return (time.thread_time() - start) * 1000
 
 
 def heap_bytes(cluster, broker):
@@ -55,19 +68,23 @@ class Sampler(threading.Thread):
         self.stopped = threading.Event()
 
     def run(self):
+        disk = measure.SyncWatch(self.cluster.directory)
         while not self.stopped.wait(2):
             heap = max(heap_bytes(self.cluster, b) for b in self.cluster.ids)
             self.samples.append((time.time(), max(self.cluster.rss_bytes(b) for b in self.cluster.ids) / MIB, heap / MIB,
                                  measure.disk_bytes(self.cluster.directory) / MIB,
-                                 sum(self.cluster.cpu_seconds(b) for b in self.cluster.ids), measure.stolen_seconds()))
+                                 sum(self.cluster.cpu_seconds(b) for b in self.cluster.ids), measure.stolen_seconds(), loop_ms(),
+                                 disk.end()))
+            disk = measure.SyncWatch(self.cluster.directory)
+        disk.end()
 
     def between(self, start, end):
-        """Largest memory, least heap, largest disk, and processor time."""
+        """Largest memory, least heap, largest disk, processor time, and the machine's own speed."""
         seen = [sample for sample in self.samples if start <= sample[0] < end] or self.samples[-1:]
         first, last = seen[0], seen[-1]
         brokers, stolen = (100 * (last[i] - first[i]) / max(last[0] - first[0], 1) for i in (4, 5))
         return {"rssMiB": max(s[1] for s in seen), "heapMiB": min(s[2] for s in seen), "diskMiB": max(s[3] for s in seen),
-                "brokerCpu": brokers, "stolenCpu": stolen}
+                "brokerCpu": brokers, "stolenCpu": stolen, "loopMs": statistics.mean(s[6] for s in seen), "syncMs": max(s[7] for s in seen)}
 
 
 def peak(cluster, seconds):
@@ -104,15 +121,17 @@ def judged(rows, told, rate, heaps):
     def growth(field):
         return statistics.median(row[field] for row in last) / max(statistics.median(row[field] for row in middle), 1e-9)
 
-    kept = told["recordsPerSecond"] / rate
+    kept, slowed = told["recordsPerSecond"] / rate, growth("loopMs")
     checks = [("records written, against those that were due", kept, kept >= 0.98),
               ("throughput", growth("mbPerSecond"), growth("mbPerSecond") >= 0.98), ("p99", growth("p99"), growth("p99") <= 1.5),
               ("memory", growth("rssMiB"), growth("rssMiB") <= 1.05),
               ("heap in use, after the run against before", heaps[1] / heaps[0], heaps[1] <= 1.2 * heaps[0]),
               ("disk", growth("diskMiB"), growth("diskMiB") <= 1.1)]
     rows = [[name, f"{ratio:.2f}×", "yes" if holds else "**no**"] for name, ratio, holds in checks]
+    rows = [[name, ratio, "inconclusive" if name == "p99" and holds != "yes" and slowed > SLOWER else holds] for name, ratio, holds in rows]
     rows.append(["failed records", told["failedRecords"], "yes" if told["failedRecords"] == 0 else "**no**"])
-    return rows, all(row[-1] == "yes" for row in rows)
+    codes = {EXIT_CODES[row[-1]] for row in rows}
+    return [*rows, ["the machine: processor time of a fixed loop", f"{slowed:.2f}×", ""]], 1 if 1 in codes else max(codes)
 
 
 def main():
@@ -121,9 +140,12 @@ def main():
     parser.add_argument("--share", type=float, default=0.7, help="of the peak, which is measured first")
     parser.add_argument("--interval", type=int, default=60, help="seconds")
     parser.add_argument("--peak-seconds", type=int, default=15, help="for the peak, after a warm-up of twice that")
+    parser.add_argument("--java", default="", metavar="HOME", help="the JDK (default: the newest in /usr/lib/jvm)")
     parser.add_argument("--out", help="directory for the report, its chart and all figures")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
+    use_java(args.java)
     print(f"about {args.minutes + args.peak_seconds / 20 + 0.5:.0f} minutes", flush=True)
     with tempfile.TemporaryDirectory(prefix="almadia-endurance-") as directory:
         measure.need_space(directory, 20)
@@ -141,7 +163,7 @@ def main():
             heaps = before, heap_in_use(cluster)
         finally:
             cluster.stop()
-    verdicts, holds = judged(rows, told, highest * args.share, heaps)
+    verdicts, exit_code = judged(rows, told, highest * args.share, heaps)
     text = "\n\n".join([
         "# Endurance", measure.facts(facts),
         f"{args.minutes:g} minutes at {args.share:.0%} of the peak of {highest:,.0f} records/s of 1 KiB; {PARTITIONS} partitions that keep "
@@ -152,7 +174,7 @@ def main():
     if args.out:
         chart = lines("by minutes", {name: {"": [(round(row["seconds"] / 60, 1), row[field]) for row in rows]} for field, name in COLUMNS.items()}, False)
         measure.write(args.out, {"endurance.md": text, "endurance.json": json.dumps(rows, indent=1) + "\n", "endurance.svg": chart})
-    return 0 if holds else 1
+    return exit_code
 
 
 if __name__ == "__main__":
