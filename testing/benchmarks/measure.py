@@ -112,7 +112,7 @@ class PageCache:
     FREE_BYTES = 400 * MIB
 
     def __init__(self):
-        self.holes = tempfile.TemporaryFile()
+        self.holes = tempfile.TemporaryFile(dir="/var/tmp")  # TMPDIR may be in memory, where holes fill no cache.
         self.position = 0
 
     def fill(self):

@@ -286,7 +286,7 @@ def main():
     use_java(args.java)
     begun = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="almadia-versus-") as directory:
-        measure.need_space(directory, 50)
+        measure.need_space(directory, 20 if args.quick else 50)
         almadia = Almadia(f"{directory}/almadia", args.prepared, tls=args.tls)
         kafka = Kafka(f"{directory}/tuned", tuned=True, certs=almadia.certs)
         clusters = {"almadia": almadia, TUNED: kafka, **({} if args.quick else {"kafka": Kafka(f"{directory}/kafka")})}
