@@ -146,8 +146,9 @@ class Turns:
             while quiet < QUIET_RUNS and self.busy_seconds(who) < end:
                 quiet = quiet + 1 if self.once("warm-up", who, load)["compilerCpu"] <= COMPILER_CPU_MAX else 0
         results: dict[str, list[Figures]] = {who: [] for who in names}
-        for _ in range(self.rounds + (LATENCY_ROUNDS_MORE if load["kind"] == "latency" and not self.quick else 0)):
-            for who in names:
+        for number in range(self.rounds + (LATENCY_ROUNDS_MORE if load["kind"] == "latency" and not self.quick else 0)):
+            # Each second round is reversed, so that no system always finds the disk as the same other one has left it.
+            for who in names[::-1] if number % 2 else names:
                 results[who].append(self.once(name, who, load))
         for who in list(self.topics):
             self.delete(who)
