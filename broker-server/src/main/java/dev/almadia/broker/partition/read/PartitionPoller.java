@@ -129,13 +129,18 @@ public final class PartitionPoller {
     if (permit == null) {
       return;
     }
+    var read = ChildContexts.of(call.context(), reads.leaders().broker().timers());
+    if (read.isCancelled()) {
+      // The call has ended or its deadline has passed. Each read would return at once, and could
+      // keep the thread that has to tell the stream so. The poller stays busy until then.
+      return;
+    }
+    context = read;
     turn.isReading = true;
     PartitionReader polled = reader;
     polled.seek(offset);
     long bytesMax = Math.min(limits.bytesMax(), permit.bytesMax());
     int waitMs = permit.isTurn() ? 0 : limits.waitMs();
-    var read = ChildContexts.of(call.context(), reads.leaders().broker().timers());
-    context = read;
     Async.whenDone(
         polled
             .read(new PartitionReader.Limits(limits.recordsMax(), bytesMax, waitMs), call.in(read))

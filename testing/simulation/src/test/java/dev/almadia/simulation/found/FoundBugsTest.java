@@ -45,20 +45,24 @@ import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolveOffsetsResponse;
+import dev.almadia.v1.SubscribeRequest;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicPartition;
 import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.TrimPartitionRequest;
 import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Minimal regression tests for bugs that the simulator found. */
 class FoundBugsTest {
@@ -81,6 +85,38 @@ class FoundBugsTest {
     Convergence convergence = Convergence.atRest(cluster, List.of(1, 2, 3));
     boolean rested = cluster.runUntil(10_000, () -> convergence.missing() == null);
     assertThat(rested).as(() -> String.valueOf(convergence.missing())).isTrue();
+  }
+
+  /**
+   * A read ends before the deadline's timer runs. Each further poll would end at once, for ever.
+   */
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aStreamPollsNoMoreAfterItsDeadline() {
+    create(1, 1);
+    rests();
+    int leader = leadsFirst(1) ? 1 : leadsFirst(2) ? 2 : 3;
+    Deadline.Ticker ticker = cluster.world().network().hostOf(client).ticker();
+    var consumer = ConsumerServiceGrpc.newStub(cluster.channel(client, leader));
+    StreamObserver<ProduceStreamRequest> stream = open(leader);
+    // The broker pauses at each point of a record's way in turn.
+    for (int events = 0; events < 80; events++) {
+      List<Object> got = new ArrayList<>();
+      consumer
+          .withDeadline(Deadline.after(30, TimeUnit.MILLISECONDS, ticker))
+          .subscribe(SubscribeRequest.newBuilder().setTopic(NAME).build(), answersIn(got));
+      cluster.runFor(10);
+      send(stream, events + 1, 0);
+      for (int i = 0; i < events; i++) {
+        client.loop().runNext(Long.MAX_VALUE);
+      }
+      cluster.broker(leader).pause();
+      cluster.runFor(40);
+      cluster.broker(leader).resume();
+      cluster.runFor(20);
+
+      assertThat(got).last().asString().contains("DEADLINE_EXCEEDED");
+    }
   }
 
   /** Another coordinator may have taken newer commits. Random seeds rarely show that. */
