@@ -232,6 +232,10 @@ final class BenchProduceCommand extends ClientCommand {
       } else {
         runPlain(client, number, plan, figures);
       }
+      if (records == 0 && !figures.isHopeless()) {
+        // The gap after the last batch belongs to the last interval, or its rate would be too high.
+        Pacer.awaitUntil(plan.endNanos());
+      }
     } catch (AlmadiaException e) {
       figures.failed(plan.unit(), e);
     }
