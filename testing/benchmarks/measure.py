@@ -124,6 +124,10 @@ class PageCache:
             while self.position < end:
                 self.position += os.sendfile(sink.fileno(), self.holes.fileno(), self.position, end - self.position)
 
+    def empty(self):
+        self.holes.truncate(0)
+        self.position = 0
+
 
 def sync_ms(directory):
     """Median of an append of 4 KiB and its fdatasync: what the disk alone takes."""
@@ -162,6 +166,19 @@ class SyncWatch(threading.Thread):
         self.join()
         self.file.close()
         return self.longest * 1000
+
+
+def await_quiet_disk(directory, seconds_max=60):
+    """Waits until no sync stalls for some time, or gives up.
+
+    A Linux guest returns freed memory to its host every two seconds, and its virtual disk may stall meanwhile.
+    """
+    end = time.monotonic() + seconds_max
+    while time.monotonic() < end:
+        watch = SyncWatch(directory)
+        time.sleep(2.3)
+        if watch.end() < 25:
+            return
 
 
 def asked(*command):

@@ -80,11 +80,12 @@ SETTINGS = """\
 - At a fixed rate both clients receive evenly spaced records (`tens`: ten every 2 ms), and latency counts from the time a record was due.
   `PacedKafkaProducer.java` replaces Kafka's tool here, because that tool sends 2 ms bursts and counts from the send.
 - At a fixed rate a thread beside the load syncs a plain file 50 times a second. If that sync stalls, so does every synced write.
+  Each such run first waits until the disk has not stalled for 2.3 s, because a virtual machine's disk stalls after memory was freed.
 - A load named `new-jvm` starts a new client JVM for each run. Its client's processor time includes the start and the compilers.
 - The first {warm} s of each producer's run do not count.
 - `othersCpu` in `versus.json` is the CPU use of the kernel and other programs, in per cent of a core: median {others:.0f}, highest {most:.0f}.
-- The page cache is filled before each run, as on a broker that has run for a while. On a virtual machine free memory can be slow at its first
-  use, which would count against Kafka.
+- The page cache is filled before each run at full speed, as on a broker that has run for a while. On a virtual machine free memory can be slow at
+  its first use, which would count against Kafka.
 - A `cached` load reads the same records again and again, as many groups would. The Kafka port then sends most of them with `sendfile`.
 - Old data is evicted from the page cache before each run."""
 

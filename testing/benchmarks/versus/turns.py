@@ -169,6 +169,10 @@ class Turns:
     def once(self, name: str, who: str, load: Load) -> Figures:
         if who not in self.topics:
             self.create(who, load)
+        if load["kind"] == "latency" and name != "warm-up":
+            # The kernel would free the filler at some time during the runs.
+            self.page_cache.empty()
+            measure.await_quiet_disk(self.switch_to(who).directory)
         if "cold" in load:
             return self.in_new_jvm(name, who, load)
         key = who, repr(load)
@@ -201,7 +205,8 @@ class Turns:
             measure.forget(system.directory)
         else:
             measure.settle()
-        self.page_cache.fill()
+        if load["kind"] != "latency":
+            self.page_cache.fill()
         disk = measure.sync_ms(system.directory) if load["kind"] == "latency" else 0
         client_pids = [client.process.pid for client in {*system.clients, system.writer}]
 
