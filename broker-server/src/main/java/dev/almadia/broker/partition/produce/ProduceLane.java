@@ -9,18 +9,22 @@ import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.v1.ErrorReason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of one ProduceStream for one partition. One plain write is in flight at a time, so a
- * retry after a leader change is never overtaken. Waiting parts are merged into one entry; a slower
- * partition gets larger entries, so throughput does not depend on the round-trip time. Compressed
- * parts, parts with an expected offset and parts of different transactions are not merged. Runs in
- * the stream's synchronization context.
+ * The queue of one ProduceStream for one partition. Waiting parts are merged into one entry, so a
+ * slower partition gets larger entries. Compressed parts, parts with an expected offset and parts
+ * of different transactions are not merged. Runs in the stream's synchronization context.
+ *
+ * <p>One plain write is in flight at a time, so a retry is never overtaken. With consecutive
+ * sequences a second write may overlap it, because the leader refuses one that overtook its
+ * predecessor. The second is then replicated while the first is synced.
  */
 final class ProduceLane {
   /** The most bytes that one entry merges. Larger entries are no faster. */
@@ -28,6 +32,9 @@ final class ProduceLane {
 
   /** Most parts put together: each has sequences of its own beside its records. */
   private static final int MERGED_PARTS_MAX = 512;
+
+  /** Fewer parts wait for the write in flight, so that entries stay large. */
+  private static final int OVERLAP_PARTS_MIN = 4;
 
   /**
    * A part that waits.
@@ -57,8 +64,9 @@ final class ProduceLane {
    *
    * @param parts in order
    * @param batch their records in one
+   * @param overlaps whether it started before the previous write had ended
    */
-  record Write(List<Waiting> parts, ProducedBatch batch) {
+  record Write(List<Waiting> parts, ProducedBatch batch, boolean overlaps) {
     /** Describes the merged batches, so that the result can be split among them. */
     List<AppliedParts.Batch> batches() {
       return parts.stream()
@@ -88,11 +96,29 @@ final class ProduceLane {
     }
   }
 
+  /** A write with its result. */
+  record Ended(Write write, AppendResult result) {
+    /** Whether it may have been refused only because it overtook, or for one of several parts. */
+    boolean needsRetry() {
+      ErrorReason reason =
+          result instanceof AppendResult.Failed failed ? failed.error().reason() : null;
+      boolean isMerged = write.parts().size() > 1;
+      return reason == ErrorReason.ERROR_REASON_SEQUENCE_GAP
+          ? isMerged || write.overlaps()
+          : isMerged
+              && (reason == ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED
+                  || reason == ErrorReason.ERROR_REASON_RECORD_ID_LIMIT);
+    }
+  }
+
   /** Unsent parts, in stream order. */
   private final Deque<Waiting> waiting = new ArrayDeque<>();
 
   /** The conditions of each write in flight. */
   private final List<AppendConditions> inFlight = new ArrayList<>();
+
+  /** Numbered writes that have failed while another was in flight. */
+  private final List<Ended> failures = new ArrayList<>();
 
   /** Up to this batch, all parts go out alone. */
   private long aloneThrough = -1;
@@ -101,19 +127,45 @@ final class ProduceLane {
     waiting.add(part);
   }
 
-  boolean mayStart() {
+  /**
+   * Whether the next write may start now.
+   *
+   * @param mayOverlap the sequences are consecutive, and no write is forwarded
+   */
+  boolean mayStart(boolean mayOverlap) {
     if (waiting.isEmpty() || inFlight.isEmpty()) {
       return !waiting.isEmpty();
     }
+    AppendConditions next = waiting.getFirst().conditions();
+    if (mayOverlap) {
+      return inFlight.size() == 1
+          && failures.isEmpty()
+          && waiting.size() >= OVERLAP_PARTS_MIN
+          && next.expectedNextOffset() == AppendConditions.ANY;
+    }
     // The commit orders staged parts, so they wait only to be merged with more of their
     // transaction.
-    AppendConditions next = waiting.getFirst().conditions();
     return next.isStaged()
         && !(inFlight.contains(next) && waiting.getLast().conditions().equals(next));
   }
 
-  void ended(Write write) {
-    inFlight.remove(write.parts().get(0).conditions());
+  /**
+   * Returns the writes whose results are due. A numbered write's failure waits until the other
+   * write has ended: the client may then reuse the sequences, and that write must not follow them.
+   * The later failure comes first, so that retried parts are put back in order.
+   */
+  List<Ended> ended(Write write, AppendResult result) {
+    Waiting first = write.parts().get(0);
+    inFlight.remove(first.conditions());
+    List<Ended> due = new ArrayList<>(2);
+    boolean waits = result instanceof AppendResult.Failed && first.sequences() != null;
+    (waits ? failures : due).add(new Ended(write, result));
+    if (inFlight.isEmpty()) {
+      failures.sort(Comparator.comparingLong(one -> -one.write().parts().get(0).of().order()));
+      due.addAll(failures);
+      failures.clear();
+    }
+    return due;
   }
 
   /** Removes the next parts from the queue and merges them into one write. */
@@ -135,13 +187,10 @@ final class ProduceLane {
       bytes += more;
       parts.add(waiting.remove());
     }
-    return new Write(parts, merged(parts, (int) bytes));
+    return new Write(parts, merged(parts, (int) bytes), inFlight.size() > 1);
   }
 
-  /**
-   * Requeues the parts of a refused merged write. They are retried singly, to find the one at
-   * fault.
-   */
+  /** Requeues the parts of a refused write. They are retried singly, to find the one at fault. */
   void putBack(List<Waiting> parts) {
     for (int i = parts.size() - 1; i >= 0; i--) {
       waiting.addFirst(parts.get(i));

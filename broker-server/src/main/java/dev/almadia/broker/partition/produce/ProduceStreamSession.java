@@ -12,6 +12,7 @@ import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
+import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.QuotaGate;
@@ -76,7 +77,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     /** Monotonic time at which it got its bytes. */
     private long takenNanos;
 
-    private Batch(long order, long batchId, long bytes, int parts) {
+    Batch(long order, long batchId, long bytes, int parts) {
       this.order = order;
       this.batchId = batchId;
       this.bytes = bytes;
@@ -400,14 +401,16 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   private void writeNext(TopicImage present, int partition, ProduceLane lane) {
-    while (!ended && lane.mayStart()) {
+    StreamNumbering numbering = numbering();
+    boolean mayOverlap = numbering != null && numbering.isConsecutive() && call.hop() == Hop.DIRECT;
+    while (!ended && lane.mayStart(mayOverlap)) {
       ProduceLane.Write write = lane.start(present.config().getMaxBatchBytes());
       appender.write(
           new PartitionAppend(
               present,
               partition,
               write.batch(),
-              write.conditions(numbering()),
+              write.conditions(numbering),
               write.parts().get(0).part().callFor(present, call),
               true,
               result -> sync.execute(() -> written(present, partition, write, result))));
@@ -420,26 +423,16 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     if (lane == null) {
       throw new IllegalStateException("no lane for partition " + partition);
     }
-    lane.ended(write);
-    if (write.parts().size() > 1 && mayConcernOneBatch(result)) {
-      lane.putBack(write.parts());
-      dropFrom(ended ? Long.MIN_VALUE : failedFrom);
-    } else {
-      written(write, result);
+    for (ProduceLane.Ended due : lane.ended(write, result)) {
+      if (due.needsRetry()) {
+        lane.putBack(due.write().parts());
+        dropFrom(ended ? Long.MIN_VALUE : failedFrom);
+      } else {
+        written(due.write(), due.result());
+      }
     }
     sendAcks();
     writeNext(present, partition, lane);
-  }
-
-  /** Whether a single batch of a merged write may have caused the refusal. */
-  private static boolean mayConcernOneBatch(AppendResult result) {
-    if (!(result instanceof AppendResult.Failed failed)) {
-      return false;
-    }
-    ErrorReason reason = failed.error().reason();
-    return reason == ErrorReason.ERROR_REASON_SEQUENCE_GAP
-        || reason == ErrorReason.ERROR_REASON_SEQUENCE_REGRESSED
-        || reason == ErrorReason.ERROR_REASON_RECORD_ID_LIMIT;
   }
 
   private void written(ProduceLane.Write write, AppendResult result) {

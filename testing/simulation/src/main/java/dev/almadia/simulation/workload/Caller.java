@@ -147,12 +147,14 @@ public final class Caller {
     S ready =
         stub.apply(ClientInterceptors.intercept(channel(ask.broker()), sent))
             .withDeadline(deadlineAfter(ask.deadlineMillis()));
-    if (ask.direct()) {
-      Metadata headers = new Metadata();
-      headers.put(ROUTING, "direct");
-      ready = ready.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
-    }
-    invoke.accept(ready, new Answer<>(ask, sent, got, failed));
+    invoke.accept(ask.direct() ? direct(ready) : ready, new Answer<>(ask, sent, got, failed));
+  }
+
+  /** A stub whose calls no broker forwards. */
+  public static <S extends AbstractStub<S>> S direct(S stub) {
+    Metadata headers = new Metadata();
+    headers.put(ROUTING, "direct");
+    return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   /** A unary call of a method, for callers that treat several methods alike. */

@@ -84,6 +84,11 @@ public final class StreamNumbering {
     return owner.producerId();
   }
 
+  /** Whether the sequences are consecutive in each partition, because the client names it. */
+  public boolean isConsecutive() {
+    return numbering == Numbering.NAMED;
+  }
+
   /**
    * Accepts the next batch if it follows the previous one. A refusal changes nothing.
    *

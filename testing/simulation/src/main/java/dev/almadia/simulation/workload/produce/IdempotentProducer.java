@@ -47,7 +47,11 @@ final class IdempotentProducer {
   }
 
   InFlightBatch newBatch(SequenceTracker numbering) {
-    return numbering.begin(maker, kind, numbering.anyPartition(), session);
+    return newBatch(numbering, numbering.anyPartition());
+  }
+
+  InFlightBatch newBatch(SequenceTracker numbering, int partition) {
+    return numbering.begin(maker, kind, partition, session);
   }
 
   /**

@@ -28,6 +28,7 @@ public final class IdempotentStreamClient implements WorkloadClient {
    * How it works.
    *
    * @param choice who chooses the partition
+   * @param direct sends bursts to the leader of one partition, so that its writes overlap there
    * @param givesUpShare how often it gives up what was not there when it opened again
    * @param rivalShare how often it opens another stream beside the one that it has
    * @param windowBatches batches that it leaves unacknowledged, if the broker allows so many
@@ -36,17 +37,20 @@ public final class IdempotentStreamClient implements WorkloadClient {
    */
   public record Style(
       InFlightBatch.Choice choice,
+      boolean direct,
       double givesUpShare,
       double rivalShare,
       int windowBatches,
       int streamBatchesMax,
       long pauseMillis) {
     public static Style draw(SimRandom random, long pauseMillis) {
+      boolean direct = random.chance(0.3);
       return new Style(
-          random.pick(List.of(InFlightBatch.Choice.values())),
+          direct ? InFlightBatch.Choice.NAMED : random.pick(List.of(InFlightBatch.Choice.values())),
+          direct,
           random.pick(List.of(0.0, 0.2, 0.5)),
           random.pick(List.of(0.0, 0.02, 0.1)),
-          random.between(1, 12),
+          direct ? 12 : random.between(1, 12),
           random.between(5, 100),
           pauseMillis);
     }
@@ -66,6 +70,9 @@ public final class IdempotentStreamClient implements WorkloadClient {
   private @Nullable Writer writer;
   private @Nullable Writer opening;
   private boolean pausing;
+
+  /** The leader that the last error named; not a broker if there was none. */
+  private long leader;
 
   public IdempotentStreamClient(Caller caller, Style style) {
     this.caller = caller;
@@ -117,7 +124,10 @@ public final class IdempotentStreamClient implements WorkloadClient {
         && random.chance(style.rivalShare())) {
       open(present.numbering);
     } else if (present.call.hasRoom(style.windowBatches())) {
-      present.send();
+      int burst = style.direct() && random.chance(0.2) ? style.windowBatches() : 1;
+      for (int i = 0; i < burst && present.call.hasRoom(style.windowBatches()); i++) {
+        present.send();
+      }
     }
     if (!old.isEmpty() && random.chance(0.5)) {
       random.pick(old).writeOn();
@@ -159,7 +169,11 @@ public final class IdempotentStreamClient implements WorkloadClient {
   private void open(SequenceTracker numbering) {
     Writer next = new Writer(numbering);
     opening = next;
-    next.call.open();
+    if (style.direct()) {
+      next.call.openDirect(leader);
+    } else {
+      next.call.open();
+    }
   }
 
   private void leaveIfStopped() {
@@ -185,15 +199,19 @@ public final class IdempotentStreamClient implements WorkloadClient {
 
     private void send() {
       InFlightBatch waiting = again.poll();
-      InFlightBatch batch = waiting == null ? producer.newBatch(numbering) : waiting;
+      InFlightBatch batch = waiting == null ? newBatch() : waiting;
       numbering.sending(batch);
       call.send(batch);
+    }
+
+    private InFlightBatch newBatch() {
+      return style.direct() ? producer.newBatch(numbering, 0) : producer.newBatch(numbering);
     }
 
     /** Writes like a producer that does not know that it was replaced. */
     private void writeOn() {
       if (call.hasRoom(style.windowBatches())) {
-        InFlightBatch batch = producer.newBatch(numbering);
+        InFlightBatch batch = newBatch();
         batch.fence();
         call.send(batch);
       }
@@ -226,6 +244,7 @@ public final class IdempotentStreamClient implements WorkloadClient {
     public void ended(List<InFlightBatch> left, @Nullable CallError problem) {
       if (problem != null && !fenced) {
         numbering.check(problem, opening != null, call.where());
+        leader = problem.is("NOT_LEADER") ? problem.number("leader_broker_id") : 0;
       }
       if (fenced) {
         left.stream().filter(InFlightBatch::isFenced).forEach(InFlightBatch::close);

@@ -50,7 +50,6 @@ final class ProduceStreamCall<B extends ClientBatch>
   private record Pending<B extends ClientBatch>(long batchId, B batch, long bytes) {}
 
   private final Caller caller;
-  private final int broker;
   private final KnownTopic topic;
   private final long session;
   private final String producerId;
@@ -60,6 +59,7 @@ final class ProduceStreamCall<B extends ClientBatch>
   private @Nullable ClientCallStreamObserver<ProduceStreamRequest> out;
   private @Nullable ProduceWindow window;
   private EventLoop.@Nullable Event silence;
+  private int broker;
   private long unackedBytes;
   private long nextBatchId;
   private int sent;
@@ -84,9 +84,23 @@ final class ProduceStreamCall<B extends ClientBatch>
   }
 
   void open() {
-    StreamObserver<ProduceStreamRequest> requests =
-        ProducerServiceGrpc.newStub(ClientInterceptors.intercept(caller.channel(broker), left))
-            .produceStream(this);
+    open(stub());
+  }
+
+  /** Opens a stream that is not forwarded. An unknown leader is looked for at the usual broker. */
+  void openDirect(long leader) {
+    if (caller.world().environment().isBroker(leader)) {
+      broker = (int) leader;
+    }
+    open(Caller.direct(stub()));
+  }
+
+  private ProducerServiceGrpc.ProducerServiceStub stub() {
+    return ProducerServiceGrpc.newStub(ClientInterceptors.intercept(caller.channel(broker), left));
+  }
+
+  private void open(ProducerServiceGrpc.ProducerServiceStub stub) {
+    StreamObserver<ProduceStreamRequest> requests = stub.produceStream(this);
     out = (ClientCallStreamObserver<ProduceStreamRequest>) requests;
     requests.onNext(
         ProduceStreamRequest.newBuilder()
