@@ -232,7 +232,7 @@ final class BenchProduceCommand extends ClientCommand {
       } else {
         runPlain(client, number, plan, figures);
       }
-      if (records == 0 && !figures.isHopeless()) {
+      if (time.interval != null && records == 0 && !figures.isHopeless()) {
         // The gap after the last batch belongs to the last interval, or its rate would be too high.
         Pacer.awaitUntil(plan.endNanos());
       }
