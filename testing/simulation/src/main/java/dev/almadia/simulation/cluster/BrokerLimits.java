@@ -8,7 +8,7 @@ import dev.almadia.simulation.kernel.SimRandom;
 
 /**
  * A broker's buffer limits. Tiny limits make rare production events common: full windows, cache
- * misses and refused loads.
+ * misses, refused loads and refused proposals.
  *
  * @param inflightMessagesMax see {@link GroupLimits}
  * @param inflightBytesMax see {@link GroupLimits}
@@ -19,6 +19,7 @@ import dev.almadia.simulation.kernel.SimRandom;
  * @param mailboxMessagesMax see {@link ShardLimits}
  * @param checkpointBytes see {@link GroupLimits}
  * @param budgetBytes memory for batches that are not in a log yet
+ * @param uncommittedBytesMax see {@link GroupLimits}
  */
 public record BrokerLimits(
     int inflightMessagesMax,
@@ -29,7 +30,8 @@ public record BrokerLimits(
     int loadsMax,
     int mailboxMessagesMax,
     long checkpointBytes,
-    int budgetBytes) {
+    int budgetBytes,
+    long uncommittedBytesMax) {
   private static final long KIB = 1024;
 
   /** Clients write a quarter of it to all partitions together. */
@@ -54,7 +56,8 @@ public record BrokerLimits(
         shard.loadsMax(),
         shard.mailboxMessagesMax(),
         group.checkpointBytes(),
-        1 << 20);
+        1 << 20,
+        group.uncommittedBytesMax());
   }
 
   public static BrokerLimits tiny(SimRandom random) {
@@ -67,7 +70,8 @@ public record BrokerLimits(
         random.between(1, 4),
         random.chance(0.5) ? random.between(60, 200) : shardDefaults().mailboxMessagesMax(),
         random.between(100L, 8 * KIB),
-        random.between(32, 256) << 10);
+        random.between(32, 256) << 10,
+        uncommittedBytesMax(random.split("uncommitted")));
   }
 
   /**
@@ -87,7 +91,15 @@ public record BrokerLimits(
         loadsMax,
         mailboxMessagesMax,
         checkpointBytes,
-        budgetBytes);
+        budgetBytes,
+        uncommittedBytesMax);
+  }
+
+  /** A refused proposal is made again later, so a small limit lets later ones overtake it. */
+  private static long uncommittedBytesMax(SimRandom random) {
+    return random.chance(0.3)
+        ? random.between(KIB, 8 * KIB)
+        : GroupLimits.defaults().uncommittedBytesMax();
   }
 
   private static ShardLimits shardDefaults() {
@@ -105,7 +117,6 @@ public record BrokerLimits(
   }
 
   RaftNodeConfig applyTo(RaftNodeConfig config) {
-    GroupLimits group = config.groupLimits();
     ShardLimits shard = config.shardLimits();
     return new RaftNodeConfig(
         config.selfId(),
@@ -115,7 +126,7 @@ public record BrokerLimits(
             inflightMessagesMax,
             inflightBytesMax,
             appendBytesMax,
-            group.uncommittedBytesMax(),
+            uncommittedBytesMax,
             tailBytesMax,
             checkpointBytes),
         new ShardLimits(
