@@ -124,6 +124,9 @@ class PageCache:
             while self.position < end:
                 self.position += os.sendfile(sink.fileno(), self.holes.fileno(), self.position, end - self.position)
 
+    def is_used(self):
+        return self.position > 0
+
     def empty(self):
         self.holes.truncate(0)
         self.position = 0

@@ -34,7 +34,7 @@ TUNED = "kafka-tuned"
 QUICK = ("1KiB-16p-128KiB", "1KiB-1p-128KiB", "cached-16p", "5000/s-16p", "new-jvm-500/s")
 TLS = ("1KiB-16p-128KiB", "cached-16p")
 WARM_SECONDS = 300
-QUICK_WARM_SECONDS = 130
+QUICK_WARM_SECONDS = 120
 # These loads are measured again after the soak.
 REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
 # The report opens with these loads: name, description, figure.

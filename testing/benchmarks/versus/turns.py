@@ -61,6 +61,7 @@ QUIET_RUNS = 2
 LOAD_WARM_SECONDS = 60
 # Compilers count calls, and a read of a GB makes few. Three Almadia brokers are warm after about 40 GB.
 READ_WARM_SECONDS = 80
+QUICK_READ_WARM_SECONDS = 45
 # A topic with more bytes is deleted after its run. A virtual disk may stall for seconds once it has taken several GB.
 TOPIC_BYTES_MAX = 5e8
 # A p99 varies most from run to run, so loads at a fixed rate get this many more rounds.
@@ -121,7 +122,8 @@ class Turns:
         free = 0
         while (now := shutil.disk_usage(system.directory).free) > free + 16 * MIB:
             free = now
-            self.page_cache.fill()
+            if self.page_cache.is_used():
+                self.page_cache.fill()
             time.sleep(0.3)
 
     def warm(self, who: str, seconds_max: int) -> list[Figures]:
@@ -139,10 +141,11 @@ class Turns:
         return runs
 
     def run(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
+        if load["kind"] == "latency":
+            self.page_cache.empty()  # The kernel would free the filler at some time during the runs.
         # A quick run does not warm up for a load whose client is cold anyway.
         for who in () if self.quick and "cold" in load else names:
-            seconds_max = READ_WARM_SECONDS if load["kind"] == "cached" else 0.01 if self.quick else LOAD_WARM_SECONDS
-            end, quiet = self.busy_seconds(who) + seconds_max, 0
+            end, quiet = self.busy_seconds(who) + self.warm_seconds(load), 0
             while quiet < QUIET_RUNS and self.busy_seconds(who) < end:
                 quiet = quiet + 1 if self.once("warm-up", who, load)["compilerCpu"] <= COMPILER_CPU_MAX else 0
         results: dict[str, list[Figures]] = {who: [] for who in names}
@@ -153,6 +156,12 @@ class Turns:
         for who in list(self.topics):
             self.delete(who)
         return results
+
+    def warm_seconds(self, load: Load) -> float:
+        """The longest warm-up before a load. It has at least one run."""
+        if load["kind"] == "cached":
+            return QUICK_READ_WARM_SECONDS if self.quick else READ_WARM_SECONDS
+        return 0.01 if self.quick else LOAD_WARM_SECONDS
 
     def soak(self, who: str, minutes: float) -> list[Figures]:
         """Writes at full speed until an Almadia cluster has had so many minutes of load, the earlier runs included."""
@@ -170,8 +179,6 @@ class Turns:
         if who not in self.topics:
             self.create(who, load)
         if load["kind"] == "latency" and name != "warm-up":
-            # The kernel would free the filler at some time during the runs.
-            self.page_cache.empty()
             measure.await_quiet_disk(self.switch_to(who).directory)
         if "cold" in load:
             return self.in_new_jvm(name, who, load)
