@@ -34,7 +34,7 @@ TUNED = "kafka-tuned"
 QUICK = ("1KiB-16p-128KiB", "1KiB-1p-128KiB", "cached-16p", "5000/s-16p", "new-jvm-500/s")
 TLS = ("1KiB-16p-128KiB", "cached-16p")
 WARM_SECONDS = 300
-QUICK_WARM_SECONDS = 120
+QUICK_WARM_SECONDS = 110
 # These loads are measured again after the soak.
 REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
 # The report opens with these loads: name, description, figure.
@@ -84,9 +84,10 @@ SETTINGS = """\
 - A load named `new-jvm` starts a new client JVM for each run. Its client's processor time includes the start and the compilers.
 - The first {warm} s of each producer's run do not count.
 - `othersCpu` in `versus.json` is the CPU use of the kernel and other programs, in per cent of a core: median {others:.0f}, highest {most:.0f}.
-- The page cache is filled before each run at full speed, as on a broker that has run for a while. On a virtual machine free memory can be slow at
-  its first use, which would count against Kafka.
+- The page cache is filled before writes at full speed and reads of old data, as on a broker that has run for a while. On a virtual machine
+  free memory can be slow at its first use, which would count against Kafka.
 - A `cached` load reads the same records again and again, as many groups would. The Kafka port then sends most of them with `sendfile`.
+  A run is repeated if the brokers read more than 1 % of its bytes from the disk, because the kernel may evict the files of a paused system.
 - Old data is evicted from the page cache before each run."""
 
 

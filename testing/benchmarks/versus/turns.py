@@ -4,6 +4,7 @@
 import collections
 import math
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -52,7 +53,10 @@ LOADS: dict[str, Load] = {
     "new-jvm-500/s": {"kind": "latency", "record": KIB, "partitions": 1, "batch": SMALL, "rate": 500, "linger": 0, "cold": True},
 }
 COLD_SECONDS = 10
+# These kinds run without the page cache's filler. Freeing it would stall the disk, and it would evict the cached records.
+UNFILLED = ("latency", "cached")
 FIRST = LOADS["1KiB-16p-128KiB"]
+# They have the same number of partitions, so they share a topic.
 WARMING = [FIRST, LOADS["5000/s-16p"]]
 # A system is warm when its JIT compilers use less than this, in per cent of a core.
 COMPILER_CPU_MAX = 10
@@ -62,6 +66,9 @@ LOAD_WARM_SECONDS = 60
 # Compilers count calls, and a read of a GB makes few. Three Almadia brokers are warm after about 40 GB.
 READ_WARM_SECONDS = 80
 QUICK_READ_WARM_SECONDS = 45
+# The kernel may evict the files of a paused system. A `cached` run is repeated if more than this share came from the disk.
+DISK_SHARE_MAX = 0.01
+CACHED_RUNS_MAX = 4
 # A topic with more bytes is deleted after its run. A virtual disk may stall for seconds once it has taken several GB.
 TOPIC_BYTES_MAX = 5e8
 # A p99 varies most from run to run, so loads at a fixed rate get this many more rounds.
@@ -109,7 +116,6 @@ class Turns:
         self.topics[who], self.topic_bytes[who] = f"load-{self.topics_made}", 0
         system.create(self.topics[who], load["partitions"], who not in UNSYNCED)
         if "records" in load:
-            self.page_cache.fill()
             system.produce(self.topics[who], load, load["records"])
             if load.get("rolled") and who not in UNSYNCED:
                 system.roll(self.topics[who])
@@ -130,19 +136,19 @@ class Turns:
         """Repeats large and small writes until the compilers are done. Returns the figures of the large writes."""
         runs: list[Figures] = []
         begun = self.busy_seconds(who)
-        # A quick run also counts the pauses between the loads, which take about half of the time.
+        # A quick run also counts the pauses between the loads.
         end = time.monotonic() + seconds_max if self.quick else math.inf
         while not runs or (runs[-1]["compilerCpu"] > COMPILER_CPU_MAX and runs[-1]["after"] < seconds_max and time.monotonic() < end):
             runs.append({"after": self.busy_seconds(who) - begun, **self.once("warm-up", who, FIRST)})
             for load in WARMING:
                 self.once("warm-up", who, load)
-                if who in self.topics:
-                    self.delete(who)
+        if who in self.topics:
+            self.delete(who)
         return runs
 
     def run(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
-        if load["kind"] == "latency":
-            self.page_cache.empty()  # The kernel would free the filler at some time during the runs.
+        if load["kind"] in UNFILLED:
+            self.page_cache.empty()
         # A quick run does not warm up for a load whose client is cold anyway.
         for who in () if self.quick and "cold" in load else names:
             end, quiet = self.busy_seconds(who) + self.warm_seconds(load), 0
@@ -152,10 +158,16 @@ class Turns:
         for number in range(self.rounds + (LATENCY_ROUNDS_MORE if load["kind"] == "latency" and not self.quick else 0)):
             # Each second round is reversed, so that no system always finds the disk as the same other one has left it.
             for who in names[::-1] if number % 2 else names:
-                results[who].append(self.once(name, who, load))
+                results[who].append(self.from_cache(name, who, load) if load["kind"] == "cached" else self.once(name, who, load))
         for who in list(self.topics):
             self.delete(who)
         return results
+
+    def from_cache(self, name: str, who: str, load: Load) -> Figures:
+        for _ in range(CACHED_RUNS_MAX):
+            if (result := self.once(name, who, load))["diskShare"] <= DISK_SHARE_MAX:
+                return result
+        raise measure.Failed(f"the records of {name} do not stay in the page cache: free some memory")
 
     def warm_seconds(self, load: Load) -> float:
         """The longest warm-up before a load. It has at least one run."""
@@ -212,14 +224,15 @@ class Turns:
             measure.forget(system.directory)
         else:
             measure.settle()
-        if load["kind"] != "latency":
+        if load["kind"] not in UNFILLED:
             self.page_cache.fill()
         disk = measure.sync_ms(system.directory) if load["kind"] == "latency" else 0
         client_pids = [client.process.pid for client in {*system.clients, system.writer}]
 
         def clocks() -> tuple[float, ...]:
             return (time.monotonic(), measure.machine_seconds(), measure.cpu_seconds(system.pids()), measure.cpu_seconds(client_pids),
-                    compiler_seconds(system.pids() + client_pids), compiler_seconds(system.pids()), wake_ups(system.pids()))
+                    compiler_seconds(system.pids() + client_pids), compiler_seconds(system.pids()), wake_ups(system.pids()),
+                    disk_reads(system.pids()))
 
         watch = measure.SyncWatch(system.directory) if load["kind"] == "latency" else None
         before = clocks()
@@ -229,11 +242,11 @@ class Turns:
             result = system.follow(topic, load, records)
         else:
             result = system.produce(topic, load, records, 0 if "cold" in load else records * WARM // (counted_seconds + WARM))
-        seconds, machine, brokers, clients, compilers, compiled, woken = (end - start for start, end in zip(before, clocks()))
+        seconds, machine, brokers, clients, compilers, compiled, woken, read = (end - start for start, end in zip(before, clocks()))
         self.busy[tuple(system.pids())] += seconds
         self.topic_bytes[who] += 0 if "records" in load else records * load["record"]
         megabytes = records * load["record"] / 1e6
-        return {**result, "syncMs": disk, "syncMaxMs": watch.end() if watch else 0,
+        return {**result, "syncMs": disk, "syncMaxMs": watch.end() if watch else 0, "diskShare": read / 1e6 / megabytes,
                 "brokerMsPerMb": brokers * 1000 / megabytes, "clientMsPerMb": clients * 1000 / megabytes,
                 "wakeUpsPerMb": woken / megabytes, "othersCpu": 100 * (machine - brokers - clients) / seconds,
                 "compilerCpu": 100 * compilers / seconds, "brokerJitMsPerMb": compiled * 1000 / megabytes, "records": records}
@@ -242,8 +255,14 @@ class Turns:
 def show(name: str, who: str, result: Figures) -> None:
     latency = f"p50 {result['p50']:7.2f}  p99 {result['p99']:7.1f} ms  " if "p50" in result else ""
     latency += f"longest sync {result['syncMaxMs']:4.0f} ms  " if result["syncMaxMs"] else ""
+    latency += f"from the disk {result['diskShare']:4.0%}  " if "p50" not in result and result["diskShare"] > DISK_SHARE_MAX else ""
     print(f"  {name:17} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.2f} ms CPU/MB  "
           f"compilers {result['compilerCpu']:3.0f} %  others {result['othersCpu']:3.0f} %", flush=True)
+
+
+def disk_reads(pids: list[int]) -> int:
+    """The bytes that these processes have read from the disk."""
+    return sum(int(pathlib.Path(f"/proc/{pid}/io").read_text().split("read_bytes:")[1].split()[0]) for pid in pids)
 
 
 def wake_ups(pids: list[int]) -> int:
