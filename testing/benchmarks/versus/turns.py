@@ -68,7 +68,7 @@ READ_WARM_SECONDS = 80
 QUICK_READ_WARM_SECONDS = 45
 # The kernel may evict the files of a paused system. A `cached` run is repeated if more than this share came from the disk.
 DISK_SHARE_MAX = 0.01
-CACHED_RUNS_MAX = 4
+CACHED_RUNS_MAX = 8
 # A topic with more bytes is deleted after its run. A virtual disk may stall for seconds once it has taken several GB.
 TOPIC_BYTES_MAX = 5e8
 # A p99 varies most from run to run, so loads at a fixed rate get this many more rounds.
