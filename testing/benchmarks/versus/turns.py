@@ -53,10 +53,10 @@ LOADS: dict[str, Load] = {
     "new-jvm-500/s": {"kind": "latency", "record": KIB, "partitions": 1, "batch": SMALL, "rate": 500, "linger": 0, "cold": True},
 }
 COLD_SECONDS = 10
-# These kinds run without the page cache's filler. Freeing it would stall the disk, and it would evict the cached records.
+# These kinds of load do not fill the page cache. Freeing that memory stalls the disk, and cached records need the room.
 UNFILLED = ("latency", "cached")
 FIRST = LOADS["1KiB-16p-128KiB"]
-# They have the same number of partitions, so they share a topic.
+# Both loads have 16 partitions, so they share a topic.
 WARMING = [FIRST, LOADS["5000/s-16p"]]
 # A system is warm when its JIT compilers use less than this, in per cent of a core.
 COMPILER_CPU_MAX = 10

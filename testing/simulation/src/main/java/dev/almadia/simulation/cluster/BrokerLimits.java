@@ -95,7 +95,7 @@ public record BrokerLimits(
         uncommittedBytesMax);
   }
 
-  /** A refused proposal is made again later, so a small limit lets later ones overtake it. */
+  /** A small limit makes the leader refuse writes, and later writes overtake their retries. */
   private static long uncommittedBytesMax(SimRandom random) {
     return random.chance(0.3)
         ? random.between(KIB, 8 * KIB)
