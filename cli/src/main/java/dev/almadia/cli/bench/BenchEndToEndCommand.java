@@ -92,7 +92,7 @@ final class BenchEndToEndCommand extends ClientCommand {
       int unused = topic.prepare(client);
       List<Stretch> ends = ends(client);
       CpuUsage processors = CpuUsage.of(client, global);
-      LoadStats figures = new LoadStats(time, System::nanoTime);
+      LoadStats figures = new LoadStats(time, rate, System::nanoTime);
       LoadRunner watch = new LoadRunner(console, global, figures, processors);
       watch.run(
           2,

@@ -160,7 +160,7 @@ final class BenchProduceCommand extends ClientCommand {
     }
     int unit = batch == null ? 1 : batch.records();
     long sends = records > 0 ? (records + unit - 1) / unit : Long.MAX_VALUE;
-    LoadStats figures = new LoadStats(time, System::nanoTime);
+    LoadStats figures = new LoadStats(time, rate, System::nanoTime);
     Plan plan =
         new Plan(made, batch, sends, count, time.endNanos(figures.startNanos(), records > 0));
     LoadRunner watch = new LoadRunner(console, global, figures, processors);
@@ -231,10 +231,6 @@ final class BenchProduceCommand extends ClientCommand {
         runTransactions(client, number, plan, figures);
       } else {
         runPlain(client, number, plan, figures);
-      }
-      if (time.interval != null && records == 0 && !figures.isHopeless()) {
-        // The gap after the last batch belongs to the last interval, or its rate would be too high.
-        Pacer.awaitUntil(plan.endNanos());
       }
     } catch (AlmadiaException e) {
       figures.failed(plan.unit(), e);

@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 final class LoadStats {
   private record Interval(double endSeconds, double records, double megabytes, Latencies took) {}
 
+  private record Arrival(long nanos, long records, long bytes) {}
+
   private final LongSupplier nanoTime;
+  private final long rate;
   private final long startNanos;
   private final long startMillis = System.currentTimeMillis();
   private final long warmNanos;
@@ -38,7 +41,7 @@ final class LoadStats {
   private final LongAdder records = new LongAdder();
   private final LongAdder bytes = new LongAdder();
   private final LongAdder failed = new LongAdder();
-  private final AtomicLong firstNanos = new AtomicLong();
+  private final AtomicReference<Arrival> first = new AtomicReference<>();
   private final AtomicLong lastNanos;
   private final AtomicReference<AlmadiaException> firstFailure = new AtomicReference<>();
 
@@ -51,7 +54,9 @@ final class LoadStats {
   // old one is in the total all the same.
   private volatile @Nullable Latencies latest;
 
-  LoadStats(LoadTimeOptions time, LongSupplier nanoTime) {
+  /** The rate is in records/s, and 0 for a load at full speed. */
+  LoadStats(LoadTimeOptions time, long rate, LongSupplier nanoTime) {
+    this.rate = rate;
     this.nanoTime = nanoTime;
     startNanos = nanoTime.getAsLong();
     Duration interval = time.interval;
@@ -76,8 +81,8 @@ final class LoadStats {
     long now = nanoTime.getAsLong();
     allRecords.add(count);
     allBytes.add(byteCount);
-    if (firstNanos.get() == 0) {
-      boolean unused = firstNanos.compareAndSet(0, now);
+    if (first.get() == null) {
+      boolean unused = first.compareAndSet(null, new Arrival(now, count, byteCount));
     }
     if (counts(now)) {
       records.add(count);
@@ -125,7 +130,7 @@ final class LoadStats {
 
   /** Closes the present interval if its time is over; tells its figures then. */
   @Nullable String nextInterval() {
-    return closeInterval(intervalNanos);
+    return closeInterval(nanoTime.getAsLong(), intervalNanos);
   }
 
   /**
@@ -133,11 +138,16 @@ final class LoadStats {
    * it is shorter. A rest below half an interval would say little, and is left out.
    */
   @Nullable String lastInterval() {
-    return closeInterval(intervalNanos / 2);
+    return closeInterval(notBeforeScheduleEnds(nanoTime.getAsLong()), intervalNanos / 2);
   }
 
-  private @Nullable String closeInterval(long nanosMin) {
-    long now = nanoTime.getAsLong();
+  /** At a fixed rate, the pause after the last batch is a part of the load, as all others are. */
+  private long notBeforeScheduleEnds(long nanos) {
+    long scheduledNanos = rate == 0 ? 0 : (long) (1e9 * allRecords() / rate);
+    return startNanos + Math.max(nanos - startNanos, scheduledNanos);
+  }
+
+  private @Nullable String closeInterval(long now, long nanosMin) {
     Latencies took = latest;
     if (took == null || now - intervalStartNanos < nanosMin) {
       return null;
@@ -171,13 +181,17 @@ final class LoadStats {
    * Adds the throughput to both forms of the output.
    *
    * @param fromFirst time counts from the first record, not from the beginning of the load: for a
-   *     reader that had nothing to read until others wrote
+   *     reader that had nothing to read until others wrote. The first batch precedes that time, so
+   *     it is not in the rate.
    */
   void addThroughput(JsonObject tree, Table table, boolean fromFirst) {
-    long begunNanos = fromFirst ? Math.max(warmNanos, firstNanos.get()) : warmNanos;
-    double seconds = Math.max(1, lastNanos.get() - begunNanos) / 1e9;
-    double perSecond = records.sum() / seconds;
-    double megabytes = bytes.sum() / 1e6 / seconds;
+    Arrival begin = first.get();
+    if (!fromFirst || begin == null || !counts(begin.nanos()) || begin.nanos() == lastNanos.get()) {
+      begin = new Arrival(warmNanos, 0, 0);
+    }
+    double seconds = Math.max(1, notBeforeScheduleEnds(lastNanos.get()) - begin.nanos()) / 1e9;
+    double perSecond = (records.sum() - begin.records()) / seconds;
+    double megabytes = (bytes.sum() - begin.bytes()) / 1e6 / seconds;
     tree.addProperty("records", records.sum());
     tree.addProperty("failedRecords", failed.sum());
     tree.addProperty("startMillis", startMillis);
@@ -218,7 +232,8 @@ final class LoadStats {
 
   /** Milliseconds from the beginning of the load to the first record; 0 if there was none. */
   double firstMs() {
-    return firstNanos.get() == 0 ? 0 : (firstNanos.get() - startNanos) / 1e6;
+    Arrival arrival = first.get();
+    return arrival == null ? 0 : (arrival.nanos() - startNanos) / 1e6;
   }
 
   /** Says what failed first, if something did, and gives the command's exit code. */

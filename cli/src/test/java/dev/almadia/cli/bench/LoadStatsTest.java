@@ -15,16 +15,32 @@ class LoadStatsTest {
 
   /** Finishes 25 records a second, and closes the intervals as the runner does. */
   private JsonObject figuresOfLoad() {
-    LoadStats stats = new LoadStats(time, () -> nanos);
+    LoadStats stats = new LoadStats(time, 0, () -> nanos);
     long endNanos = time.endNanos(stats.startNanos(), false);
     while (nanos < endNanos) {
       stats.done(1, 1_000);
       nanos += Duration.ofMillis(40).toNanos();
       var unused = stats.nextInterval();
     }
+    return report(stats, false);
+  }
+
+  /** Finishes batches of 125 records, the first after 10 ms, and ends with the last one. */
+  private LoadStats afterBatches(long rate, int batches, long gapMs) {
+    LoadStats stats = new LoadStats(time, rate, () -> nanos);
+    for (int i = 0; i < batches; i++) {
+      nanos = stats.startNanos() + Duration.ofMillis(i * gapMs).toNanos();
+      var unused = stats.nextInterval();
+      nanos += Duration.ofMillis(10).toNanos();
+      stats.done(125, 125_000);
+    }
+    return stats;
+  }
+
+  private static JsonObject report(LoadStats stats, boolean fromFirst) {
     var unused = stats.lastInterval();
     JsonObject tree = new JsonObject();
-    stats.addThroughput(tree, new Table("FIGURE", "VALUE"), false);
+    stats.addThroughput(tree, new Table("FIGURE", "VALUE"), fromFirst);
     stats.addIntervals(tree);
     tree.addProperty("all", stats.allRecords());
     return tree;
@@ -58,5 +74,40 @@ class LoadStatsTest {
     time.interval = Duration.ofMillis(970);
 
     assertThat(figuresOfLoad().getAsJsonArray("intervals")).hasSize(3);
+  }
+
+  @Test
+  void thePauseAfterTheLastBatchCountsAtAFixedRate() {
+    time.interval = Duration.ofSeconds(1);
+
+    JsonObject told = report(afterBatches(500, 12, 250), false);
+
+    assertThat(told.get("recordsPerSecond").getAsDouble()).isEqualTo(500);
+    assertThat(told.getAsJsonArray("intervals"))
+        .extracting(each -> each.getAsJsonObject().get("recordsPerSecond").getAsDouble())
+        .containsExactly(500.0, 500.0, 500.0);
+  }
+
+  @Test
+  void aLoadBehindItsScheduleEndsWithItsLastAck() {
+    JsonObject told = report(afterBatches(500, 2, 990), false);
+
+    assertThat(told.get("recordsPerSecond").getAsDouble()).isEqualTo(250);
+  }
+
+  @Test
+  void aReaderThatFollowsAWriterReportsTheRateOfThatWriter() {
+    JsonObject told = report(afterBatches(0, 12, 250), true);
+
+    assertThat(told.get("records").getAsLong()).isEqualTo(1_500);
+    assertThat(told.get("recordsPerSecond").getAsDouble()).isEqualTo(500);
+    assertThat(told.get("megabytesPerSecond").getAsDouble()).isEqualTo(0.5);
+  }
+
+  @Test
+  void aReaderOfOneBatchCountsFromItsOwnStart() {
+    JsonObject told = report(afterBatches(0, 1, 0), true);
+
+    assertThat(told.get("recordsPerSecond").getAsDouble()).isEqualTo(12_500);
   }
 }
