@@ -103,8 +103,8 @@ final class BenchConsumeCommand extends ClientCommand {
     }
     console.say(
         "reading " + Units.count(stretches.size(), "partition") + " of " + topic + " from " + from);
-    LoadStats figures = new LoadStats(time, 0, System::nanoTime);
-    long endNanos = time.endNanos(figures.startNanos(), !follows || records > 0);
+    LoadStats figures = new LoadStats(time, 0, !follows || records > 0, System::nanoTime);
+    long endNanos = figures.endNanos();
     LoadRunner watch = new LoadRunner(console, global, figures, processors);
     int threads = Math.min(consumers, stretches.size());
     watch.run(

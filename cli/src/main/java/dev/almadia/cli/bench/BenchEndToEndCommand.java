@@ -92,7 +92,7 @@ final class BenchEndToEndCommand extends ClientCommand {
       int unused = topic.prepare(client);
       List<Stretch> ends = ends(client);
       CpuUsage processors = CpuUsage.of(client, global);
-      LoadStats figures = new LoadStats(time, rate, System::nanoTime);
+      LoadStats figures = new LoadStats(time, rate, false, System::nanoTime);
       LoadRunner watch = new LoadRunner(console, global, figures, processors);
       watch.run(
           2,
@@ -120,7 +120,7 @@ final class BenchEndToEndCommand extends ClientCommand {
 
   private void write(AlmadiaClient client, LoadStats figures) {
     ProducerOptions options = ProducerOptions.defaults().withLinger(Duration.ZERO);
-    long endNanos = time.endNanos(figures.startNanos(), false);
+    long endNanos = figures.endNanos();
     byte[] value = new byte[(int) recordBytes];
     random.nextBytes(value);
     try (Producer producer = client.producer(topic.name, options)) {

@@ -160,9 +160,13 @@ final class BenchProduceCommand extends ClientCommand {
     }
     int unit = batch == null ? 1 : batch.records();
     long sends = records > 0 ? (records + unit - 1) / unit : Long.MAX_VALUE;
-    LoadStats figures = new LoadStats(time, rate, System::nanoTime);
-    Plan plan =
-        new Plan(made, batch, sends, count, time.endNanos(figures.startNanos(), records > 0));
+    LoadStats figures = new LoadStats(time, rate, records > 0, System::nanoTime);
+    Plan plan = new Plan(made, batch, sends, count, figures.endNanos());
+    if (rate > 0 && 1e9 * unit / rate > figures.endNanos() - figures.startNanos()) {
+      console.say(
+          "one batch has more records than --rate allows in the whole run; use --single or a"
+              + " smaller --batch-bytes");
+    }
     LoadRunner watch = new LoadRunner(console, global, figures, processors);
     watch.run(producers, records > 0 ? records : -1, number -> run(number, plan, figures));
     return report(plan, figures, watch);

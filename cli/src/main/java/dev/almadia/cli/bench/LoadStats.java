@@ -32,6 +32,7 @@ final class LoadStats {
   private final LongSupplier nanoTime;
   private final long rate;
   private final long startNanos;
+  private final long endNanos;
   private final long startMillis = System.currentTimeMillis();
   private final long warmNanos;
   private final long intervalNanos;
@@ -54,11 +55,17 @@ final class LoadStats {
   // old one is in the total all the same.
   private volatile @Nullable Latencies latest;
 
-  /** The rate is in records/s, and 0 for a load at full speed. */
-  LoadStats(LoadTimeOptions time, long rate, LongSupplier nanoTime) {
+  /**
+   * Starts the load's clock.
+   *
+   * @param rate in records/s; 0 for a load at full speed
+   * @param endsItself whether the load runs until its work is done if it has no duration
+   */
+  LoadStats(LoadTimeOptions time, long rate, boolean endsItself, LongSupplier nanoTime) {
     this.rate = rate;
     this.nanoTime = nanoTime;
     startNanos = nanoTime.getAsLong();
+    endNanos = time.endNanos(startNanos, endsItself);
     Duration interval = time.interval;
     warmNanos = startNanos + time.warmup.toNanos();
     intervalNanos = interval == null ? 0 : interval.toNanos();
@@ -69,6 +76,10 @@ final class LoadStats {
 
   long startNanos() {
     return startNanos;
+  }
+
+  long endNanos() {
+    return endNanos;
   }
 
   /** Whether this moment is behind the warm-up. */
@@ -141,10 +152,11 @@ final class LoadStats {
     return closeInterval(notBeforeScheduleEnds(nanoTime.getAsLong()), intervalNanos / 2);
   }
 
-  /** At a fixed rate, the pause after the last batch is a part of the load, as all others are. */
+  /** A load at a fixed rate lasts until its next batch would be due, or its duration ends. */
   private long notBeforeScheduleEnds(long nanos) {
     long scheduledNanos = rate == 0 ? 0 : (long) (1e9 * allRecords() / rate);
-    return startNanos + Math.max(nanos - startNanos, scheduledNanos);
+    return startNanos
+        + Math.max(nanos - startNanos, Math.min(scheduledNanos, endNanos - startNanos));
   }
 
   private @Nullable String closeInterval(long now, long nanosMin) {

@@ -80,6 +80,14 @@ class BenchCommandTest {
   }
 
   @Test
+  void aBatchThatExceedsTheRateOfTheWholeRunGetsAHint() {
+    String line = "bench produce --topic load --rate 1 --duration 60s --records 100";
+    assertThat(cli.run(line).succeeds().err()).contains("use --single");
+    assertThat(cli.run(line.replace("--rate 1 ", "--rate 2 ")).succeeds().err())
+        .doesNotContain("use --single");
+  }
+
+  @Test
   void intervalsHaveFiguresOfTheirOwn() {
     Cli.Run run =
         cli.run(

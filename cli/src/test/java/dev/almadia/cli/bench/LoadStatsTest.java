@@ -15,8 +15,8 @@ class LoadStatsTest {
 
   /** Finishes 25 records a second, and closes the intervals as the runner does. */
   private JsonObject figuresOfLoad() {
-    LoadStats stats = new LoadStats(time, 0, () -> nanos);
-    long endNanos = time.endNanos(stats.startNanos(), false);
+    LoadStats stats = new LoadStats(time, 0, false, () -> nanos);
+    long endNanos = stats.endNanos();
     while (nanos < endNanos) {
       stats.done(1, 1_000);
       nanos += Duration.ofMillis(40).toNanos();
@@ -27,7 +27,7 @@ class LoadStatsTest {
 
   /** Finishes batches of 125 records, the first after 10 ms, and ends with the last one. */
   private LoadStats afterBatches(long rate, int batches, long gapMs) {
-    LoadStats stats = new LoadStats(time, rate, () -> nanos);
+    LoadStats stats = new LoadStats(time, rate, false, () -> nanos);
     for (int i = 0; i < batches; i++) {
       nanos = stats.startNanos() + Duration.ofMillis(i * gapMs).toNanos();
       var unused = stats.nextInterval();
@@ -86,6 +86,16 @@ class LoadStatsTest {
     assertThat(told.getAsJsonArray("intervals"))
         .extracting(each -> each.getAsJsonObject().get("recordsPerSecond").getAsDouble())
         .containsExactly(500.0, 500.0, 500.0);
+  }
+
+  @Test
+  void thePauseAfterTheLastBatchEndsWithTheDuration() {
+    time.duration = Duration.ofSeconds(5);
+
+    JsonObject told = report(afterBatches(10, 1, 0), false);
+
+    assertThat(told.get("seconds").getAsDouble()).isEqualTo(5);
+    assertThat(told.get("recordsPerSecond").getAsDouble()).isEqualTo(25);
   }
 
   @Test
