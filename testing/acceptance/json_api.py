@@ -65,7 +65,8 @@ class JsonApi:
 
     def read(self, topic: str) -> list[Any]:
         """All records, by partition and offset."""
-        *records, last = map(json.loads, self.send(f"/v1/topics/{topic}/records").splitlines())
+        # An empty line is a keepalive.
+        *records, last = map(json.loads, filter(None, self.send(f"/v1/topics/{topic}/records").splitlines()))
         if "end" not in last:
             raise Failed(f"the read of {topic} ended with {last}")
         return sorted(records, key=lambda record: (record["partition"], record["offset"]))
