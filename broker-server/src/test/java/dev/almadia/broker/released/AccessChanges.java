@@ -4,11 +4,13 @@ package dev.almadia.broker.released;
 import com.google.protobuf.ByteString;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.HashedApiKey;
+import dev.almadia.internal.v1.StoredPassword;
+import dev.almadia.v1.Acl;
 import dev.almadia.v1.ApiKey;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.PrincipalQuota;
 
-/** Changes of the security mode, roles, keys, quotas and refused certificates. */
+/** Changes of the security mode, roles, keys, quotas, passwords, ACLs and refused certificates. */
 final class AccessChanges {
   private final CommandLog log;
 
@@ -19,7 +21,7 @@ final class AccessChanges {
   ChangeAccess.Builder any() {
     ChangeAccess.Builder change = ChangeAccess.newBuilder();
     for (int left = log.random.nextInt(4); left > 0; left--) {
-      switch (log.random.nextInt(9)) {
+      switch (log.random.nextInt(13)) {
         case 0 -> change.setModeValue(log.random.nextInt(4));
         case 1 -> change.addPutBindings(binding());
         case 2 -> change.addRemoveBindings(binding());
@@ -28,6 +30,10 @@ final class AccessChanges {
         case 5 -> change.addPutQuotas(quota());
         case 6 -> change.addRemoveQuotas(principal());
         case 7 -> change.addRefuseFingerprints(fingerprint());
+        case 8 -> change.addPutPasswords(password());
+        case 9 -> change.addRemovePasswords(password());
+        case 10 -> change.addPutAcls(acl());
+        case 11 -> change.addRemoveAcls(acl());
         default -> change.addAcceptFingerprints(fingerprint());
       }
     }
@@ -66,6 +72,26 @@ final class AccessChanges {
                 .setName(log.oneOf("billing", "shop"))
                 .setCreateTimeMs(log.timeMs())
                 .setExpireTimeMs(log.oneOf(0L, log.timeMs() + 5_000)));
+  }
+
+  private StoredPassword.Builder password() {
+    return StoredPassword.newBuilder()
+        .setName(log.oneOf("alice", "bob", "billing"))
+        .setMechanismValue(1 + log.random.nextInt(2))
+        .setId(keyId())
+        .setSalt(ByteString.copyFromUtf8("salt"))
+        .setIterations(4_096)
+        .setStoredKey(ByteString.copyFromUtf8("stored " + log.lastIndex()))
+        .setServerKey(ByteString.copyFromUtf8("server"));
+  }
+
+  private Acl.Builder acl() {
+    return Acl.newBuilder()
+        .setPrincipal(log.oneOf("User:alice", "User:key:alice", "User:CN=ann"))
+        .setResourceType(log.oneOf("TOPIC", "GROUP", "TRANSACTIONAL_ID"))
+        .setResourceName(log.oneOf("orders", "t"))
+        .setPrefixed(log.random.nextBoolean())
+        .setOperation(log.oneOf("ALL", "DESCRIBE"));
   }
 
   private PrincipalQuota.Builder quota() {

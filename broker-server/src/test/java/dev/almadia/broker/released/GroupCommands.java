@@ -31,6 +31,7 @@ final class GroupCommands {
 
   private final CommandLog log = new CommandLog(MetadataImage.FIRST_COORDINATOR_RAFT_GROUP);
   private final TransactionCommands transactions = new TransactionCommands(log);
+  private final KafkaTransactionCommands kafkaTransactions = new KafkaTransactionCommands(log);
 
   private GroupCommands() {}
 
@@ -130,7 +131,7 @@ final class GroupCommands {
     String id = member.getJoin().getMemberId();
     long epoch = member.getMemberEpoch() - (log.random.nextInt(9) == 0 ? 1 : 0);
     GroupCommand.Builder command = command(group);
-    switch (log.random.nextInt(34)) {
+    switch (log.random.nextInt(48)) {
       case 0, 1, 2 -> add(command.setJoin(join()));
       case 3, 4 ->
           add(command.setAway(MemberAway.newBuilder().setMemberId(id).setMemberEpoch(epoch)));
@@ -156,6 +157,10 @@ final class GroupCommands {
       case 18, 19, 20, 21, 22, 23 ->
           add(transactions.any(log.oneOf(group, "pipeline"), anyOffset(known)));
       case 24, 25, 26, 27 -> addKafkaChange(log.oneOf(group, "kafka", "connect"));
+      case 28, 29, 30, 31, 32, 33, 34, 35 -> add(kafkaTransactions.any(log.oneOf(group, "kafka")));
+      case 36, 37, 38, 39 -> addConsumerChange(log.oneOf(group, "consumers", "consumers"));
+      case 40 ->
+          add(command("consumers").setAssign(anyAssignment("consumers", record("consumers"))));
       default ->
           add(
               command.setCommit(
@@ -170,6 +175,10 @@ final class GroupCommands {
 
   private void addKafkaChange(String group) {
     add(command(group).setKafka(KafkaChanges.any(log, record(group).getKafka())));
+  }
+
+  private void addConsumerChange(String group) {
+    add(command(group).setKafka(KafkaChanges.ofConsumer(log, record(group))));
   }
 
   private ResetGroupOffsets.Builder reset(GroupRecord known) {

@@ -225,7 +225,27 @@ final class MetadataCommands {
         .setRetentionRecords(log.oneOf(0L, -1L, 5L))
         .setRetentionGroup(log.oneOf("", "", "billing", ".odd", "ä"))
         .setRetentionGroupMaxBytes(log.oneOf(0L, -1L, 7L))
+        .mergeFrom(log.random.nextInt(3) == 0 ? segmentConfig() : TopicConfig.getDefaultInstance())
         .build();
+  }
+
+  private TopicConfig segmentConfig() {
+    TopicConfig.Builder config =
+        TopicConfig.newBuilder()
+            .setMaxRecordBytes(log.oneOf(0L, 10L << 20))
+            .setCompactionValue(log.random.nextInt(3))
+            .setCompactionMaxAgeMs(log.oneOf(0L, 1_000L))
+            .setTieringValue(log.random.nextInt(3))
+            .setTieringLagMs(log.oneOf(0L, 1_000L))
+            .setLocalRetentionTimeMs(log.oneOf(0L, -1L, 1_000L))
+            .setLocalRetentionBytes(log.oneOf(0L, -1L, 1L << 20));
+    if (log.random.nextBoolean()) {
+      config.setCompactionMinAgeMs(log.oneOf(0L, 5L)).setCompactionDeletesMs(log.oneOf(0L, 5L));
+    }
+    if (log.random.nextInt(4) == 0) {
+      config.getRestoredFromBuilder().setClusterId("other").addGroupIds(1_000);
+    }
+    return config.build();
   }
 
   private MetadataCommand.Builder create() {
@@ -310,6 +330,12 @@ final class MetadataCommands {
     return operation;
   }
 
+  private long operationId() {
+    List<Long> known = new ArrayList<>(image().operations().keySet());
+    known.add(5L);
+    return log.oneOf(known);
+  }
+
   private SettledGroup settled() {
     if (log.random.nextInt(4) == 0) {
       var group = image().metadataGroup();
@@ -333,8 +359,10 @@ final class MetadataCommands {
   }
 
   private void any() {
-    int kind = log.random.nextInt(125);
-    if (kind >= 110) {
+    int kind = log.random.nextInt(140);
+    if (kind >= 125) {
+      add(QueueGroupCommands.any(log, image(), topic()));
+    } else if (kind >= 110) {
       add(MetadataCommand.newBuilder().setChangeAccess(access.any()));
     } else if (kind >= 100) {
       add(MetadataCommand.newBuilder().setAddPartitions(growth()));
@@ -370,8 +398,10 @@ final class MetadataCommands {
   private MetadataCommand.Builder ofGroups(int kind) {
     MetadataCommand.Builder command = MetadataCommand.newBuilder();
     if (kind < 52) {
+      SetTargets.Builder targets =
+          SetTargets.newBuilder().addTargets(target()).addTargets(target());
       return command.setSetTargets(
-          SetTargets.newBuilder().addTargets(target()).addTargets(target()));
+          log.random.nextBoolean() ? targets : targets.addRunningOperationIds(operationId()));
     }
     if (kind < 60) {
       return command.setSettleGroups(
@@ -381,11 +411,9 @@ final class MetadataCommands {
       return command.setStartOperation(StartOperation.newBuilder().setOperation(operation()));
     }
     if (kind < 72) {
-      List<Long> known = new ArrayList<>(image().operations().keySet());
-      known.add(5L);
       return command.setEndOperation(
           EndOperation.newBuilder()
-              .setOperationId(log.oneOf(known))
+              .setOperationId(operationId())
               .setEndValue(log.random.nextInt(5))
               .setMessage("because")
               .setDone(log.random.nextInt(4))

@@ -31,7 +31,7 @@ import java.util.List;
  * @param startState empty for a log from its beginning
  * @param entries consecutive
  * @param middle so many entries were applied when the state was taken as bytes
- * @param middleState these bytes; empty for metadata, which have none
+ * @param middleState these bytes; empty for metadata below feature level 2, which have none
  * @param hash of the state after the last entry
  */
 @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
@@ -79,7 +79,7 @@ record ReleasedLog(
 
   /** Of all that replicas must agree on. */
   static String hashOf(StateMachine machine) {
-    if (machine instanceof MetadataStateMachine) {
+    if (machine.keepsLog()) {
       return ImageHash.of(((MetadataStateMachine) machine).image());
     }
     try {

@@ -9,6 +9,7 @@ import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.KafkaGroupChange;
 import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.MetadataState;
 import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
@@ -40,12 +41,15 @@ final class ReleasedLogs {
   /** Writes the file: logs of a broker's directory, and such as are made at random. */
   public static void main(String[] args) throws IOException {
     List<ReleasedLog> logs = new ArrayList<>(ofDirectory(Path.of(args[1])));
+    demandMetadataCheckpoint(logs);
     logs.add(MetadataCommands.mixed(3_500));
     logs.add(MetadataCommands.full());
-    logs.add(GroupCommands.mixed(3_500));
+    logs.add(GroupCommands.mixed(5_000));
     logs.add(GroupCommands.full());
     logs.add(PartitionEntries.mixed(4_000));
     logs.add(StagedEntries.mixed(2_000));
+    logs.add(SegmentEntries.mixed(2_000));
+    logs.add(QueueEntries.mixed(1_500));
     demandEveryKind(logs);
     try (DataOutputStream out =
         new DataOutputStream(new GZIPOutputStream(Files.newOutputStream(Path.of(args[0]))))) {
@@ -54,6 +58,22 @@ final class ReleasedLogs {
         log.writeTo(out);
       }
     }
+  }
+
+  /** The directory's metadata log is trimmed, so brokers can only start from its checkpoint. */
+  private static void demandMetadataCheckpoint(List<ReleasedLog> logs) throws IOException {
+    for (ReleasedLog log : logs) {
+      if (log.groupId() == MetadataImage.METADATA_GROUP) {
+        MetadataState state = MetadataState.parseFrom(log.startState());
+        if (state.getQueueGroupsCount() > 0
+            && state.getAccess().getPutPasswordsCount() > 0
+            && state.getAccess().getPutAclsCount() > 0) {
+          return;
+        }
+      }
+    }
+    throw new IllegalStateException(
+        "the metadata does not start from a checkpoint with queue groups, passwords and ACLs");
   }
 
   /** The logs of a release have every kind of entry, command and control entry that it knows. */
@@ -129,9 +149,6 @@ final class ReleasedLogs {
                 checkpoint == null ? new byte[0] : checkpoint.state(),
                 entries));
       }
-    }
-    if (logs.stream().noneMatch(log -> log.groupId() == MetadataImage.METADATA_GROUP)) {
-      throw new IllegalStateException("no metadata in " + directory);
     }
     return logs;
   }
