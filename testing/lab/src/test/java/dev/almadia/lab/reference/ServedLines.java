@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.lab.reference;
 
-import static org.awaitility.Awaitility.await;
-
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -44,7 +42,20 @@ final class ServedLines {
           "/health/ready",
           "/health/caught-up");
 
-  private static final String RECORDS = "/v1/topics/TOPIC/records";
+  private static final String QUEUE = "/v1/topics/TOPIC/queues/GROUP";
+
+  /** The routes that take parameters in the URL. */
+  private static final List<String> RECORD_ROUTES =
+      List.of(
+          "/v1/topics/TOPIC/records",
+          "/v1/topics/TOPIC/latest",
+          QUEUE + "/receive",
+          QUEUE + "/leases/LEASE/accept",
+          QUEUE + "/leases/LEASE/release",
+          QUEUE + "/leases/LEASE/reject",
+          QUEUE + "/leases/LEASE/renew",
+          QUEUE + "/leases/LEASE/return");
+
   private static final Pattern PARAMETERS = Pattern.compile("must be one of ([a-z, -]+)");
   private static final Pattern METRIC = Pattern.compile("# TYPE (\\w+) (\\w+)\n(.*)");
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
@@ -74,16 +85,29 @@ final class ServedLines {
             "kafka-listen", any);
     Broker broker = Broker.start(ConfigLoader.load(null, settings));
     try {
-      await().atMost(Duration.ofMinutes(5)).until(broker::isReady);
+      awaitReady(broker);
       ServedLines served = new ServedLines(broker);
       served.addPages();
-      served.addRecordRoute();
+      for (String path : RECORD_ROUTES) {
+        served.addRecordRoute(path);
+      }
       served.addRpcs();
       served.addProcessMetrics();
       served.addKafkaVersions();
       return served.lines;
     } finally {
       broker.stop();
+    }
+  }
+
+  /** A recording runs this class with only the release's jars, so it cannot use Awaitility. */
+  private static void awaitReady(Broker broker) throws InterruptedException {
+    long startNanos = System.nanoTime();
+    while (!broker.isReady()) {
+      if (System.nanoTime() - startNanos > Duration.ofMinutes(5).toNanos()) {
+        throw new IllegalStateException("the broker is not ready after five minutes");
+      }
+      Thread.sleep(50);
     }
   }
 
@@ -112,11 +136,11 @@ final class ServedLines {
     }
   }
 
-  private void addRecordRoute() throws Exception {
-    for (String method : addMethods(RECORDS)) {
-      Matcher known = PARAMETERS.matcher(ask(method, RECORDS + "?unknown").body());
+  private void addRecordRoute(String path) throws Exception {
+    for (String method : addMethods(path)) {
+      Matcher known = PARAMETERS.matcher(ask(method, path + "?unknown").body());
       for (String name : known.find() ? List.of(known.group(1).split(", ")) : List.<String>of()) {
-        lines.add("http " + method + " " + RECORDS + "?" + name);
+        lines.add("http " + method + " " + path + "?" + name);
       }
     }
   }
