@@ -115,6 +115,20 @@
               </oldVersion>
             </configuration>
           </execution>
+          <execution>
+            <id>released-0.3.0</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>cmp</goal>
+            </goals>
+            <configuration>
+              <oldVersion>
+                <file>
+                  <path>${project.basedir}/../../testing/compat/0.3.0/client.jar</path>
+                </file>
+              </oldVersion>
+            </configuration>
+          </execution>
         </executions>
         <configuration>
           <newVersion>

@@ -6,7 +6,8 @@
   testing/compat/data.py check [VERSION]                                   opens copies with today's version; compares and compacts all
 
 An archive holds the directories of brokers that were ended by kill -9. Its `expected.json` has what the release itself showed when it
-started from them: records, topics, producers, groups, keys, roles and quotas. Needs kcat.
+started from them: records, topics, producers, groups, queues, keys, users, roles and quotas.
+It needs kcat, and `make` also needs Python's confluent_kafka.
 """
 
 import json
@@ -15,19 +16,20 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import traceback
 import urllib.parse
 from typing import Any, Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "acceptance"))
 
 from cluster import TOP, Failed, demand, use_quick_compiler, wait_until  # noqa: E402
-from fill import fill, large  # noqa: E402
-from json_api import batch_of  # noqa: E402
+from fill import fill, large, record_of  # noqa: E402
+from filled import copy_backup, demand_filled, demand_queues_work, demand_restorable  # noqa: E402
 from releases import RELEASES  # noqa: E402
 from stored_cluster import Kind, StoredCluster  # noqa: E402
 
 # The archives that `make` writes. Only "cluster" has every feature.
-KINDS = {"cluster": Kind(brokers=3, format=8, secured=True), "open": Kind(1, 8, False), "secured": Kind(1, 6, True)}
+KINDS = {"cluster": Kind(brokers=3, format=9, secured=True), "open": Kind(1, 9, False)}
 # An archive names its kind in expected.json, except that of 0.1.0.
 KIND_OF_FIRST_RELEASE = Kind(3, 5, False)
 # Protobuf's JSON leaves these out. The archive of 0.1.0 has them.
@@ -51,7 +53,7 @@ def differences(expected: Any, found: Any, where: str) -> Iterator[str]:
 
 
 def start_and_look(cluster: StoredCluster, held: dict[str, Any]) -> dict[str, Any]:
-    """The brokers must release the committed transaction, and drop the open one, whose deadline has passed."""
+    """The brokers must release the committed transaction, and abort the open ones, whose deadlines have passed."""
     cluster.launch()
     if "open" in held:
         api = cluster.api()
@@ -70,13 +72,14 @@ def make_archive(archive: pathlib.Path, kind: Kind, directory: pathlib.Path) -> 
         cluster.kill(*(broker for broker in cluster.ids if cluster.processes[broker].poll() is None))
         cluster.stop()
         cluster.demand_kind()
-        for data in directory.glob("data-*"):
+        for data in [*directory.glob("data-*"), *directory.glob("bucket")]:
             # The spare file is random filler. A broker creates it again.
             shutil.copytree(data, packed / data.name, ignore=shutil.ignore_patterns("spare.room"))
         expected = {"kind": kind._asdict(), "held": held, **start_and_look(cluster, held)}
     finally:
         cluster.stop()
     (packed / "expected.json").write_text(json.dumps(expected, indent=1, ensure_ascii=False), encoding="utf-8")
+    demand_filled(expected, kind)
     subprocess.run(["tar", "-C", str(packed), "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-cJf", str(archive),
                     *sorted(path.name for path in packed.iterdir())], check=True)
     demand(archive.stat().st_size < ARCHIVE_BYTES_MAX, "the archive is too large for the repository")
@@ -89,7 +92,8 @@ def demand_writable_and_equal(cluster: StoredCluster, topics: dict[str, Any]) ->
     for topic, content in topics.items():
         for each in content["partitions"]:
             place = {"topic": topic, "partition": each["partition"]}
-            api.call("ProducerService/Produce", **place, batch=batch_of([large("new")]), expectedNextOffset=each["highWatermark"])
+            api.call("ProducerService/Produce", **place, batch={"records": {"records": [record_of("new", large("new"))]}},
+                     expectedNextOffset=each["highWatermark"])
             wait_until(lambda: api.call("TopicService/VerifyPartition", **place).get("equal"), f"the replicas of {place} are equal", 60)
 
 
@@ -97,7 +101,8 @@ def demand_compactable(cluster: StoredCluster) -> int:
     """After the upgrade's end, every topic compacts to the newest record of each key. Returns the number of records that went."""
     api, removed = cluster.api(), 0
     wait_until(lambda: not api.refusal("ClusterService/FinishUpgrade"), "the upgrade can be finished")
-    for topic in (each["topic"] for each in api.call("TopicService/ListTopics")["topics"]):
+    # A dead-letter topic cannot be compacted.
+    for topic in (each["topic"] for each in api.call("TopicService/ListTopics")["topics"] if each["topic"] != "jobs.dead"):
         for record in api.read(topic)[:20:3]:
             if isinstance(record["key"], str):
                 api.send(f"/v1/topics/{topic}/records?partition={record['partition']}&key={urllib.parse.quote(record['key'])}", b"newer")
@@ -126,10 +131,15 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
         del pending["records"][0]["timestamp"]
     release, cluster = RELEASES[archive.parent.name], StoredCluster(directory, kind)
     cluster.demand_kind()
+    if kind.has_segments:
+        copy_backup(cluster)
     try:
         found = start_and_look(cluster, held)
         demand(not (wrong := list(differences(expected, found, ""))), f"{len(wrong)} differences: {'; '.join(wrong[:5])}")
         demand(all(found[part].keys() == expected[part].keys() for part in ("topics", "groups")), "there is more than was stored")
+        if kind.has_segments:
+            demand_restorable(cluster, found)
+            demand_queues_work(cluster, held["lease"])
         demand_writable_and_equal(cluster, expected["topics"])
         level = cluster.api().call("ClusterService/GetUpgrade").get("featureLevel", 0)
         demand(level == release.feature_level, f"the feature level has become {level}")
@@ -153,6 +163,7 @@ def passes(archive: pathlib.Path, kind: Kind | None = None) -> bool:
     try:
         print(f"{name}: ok: {make_archive(archive, kind, directory) if kind else check_archive(archive, directory)}", flush=True)
     except (Failed, subprocess.SubprocessError, OSError, KeyError, ValueError) as problem:
+        traceback.print_tb(problem.__traceback__)
         print(f"{name}: FAILED: {repr(problem)[:2000]}\n  logs: {directory}", flush=True)
         return False
     shutil.rmtree(directory)

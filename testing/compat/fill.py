@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What data.py has a release store. A new feature that stores something gets a step here before its release."""
 
+import base64
 import json
 import time
 from typing import Any
@@ -23,11 +24,19 @@ TOPICS = {
 LARGE_BYTES = 100_000
 # The archive is opened long after this deadline. `make` waits for it.
 OPEN_TIMEOUT_MS = 60_000
+# The longest age that a topic's settings take, and a time that no check will see.
+CENTURY_MS = 100 * 365 * 86_400_000
+YEAR_2200_MS = 7_258_118_400_000
+# The leader trims the metadata's log when it has 1,000 entries.
+METADATA_COMMANDS = 1_050
 
 
 def create(cluster: StoredCluster, topic: str, *flags: str) -> None:
     """The topic keeps its records for ever, because the archive grows old."""
-    cluster.cli("topics", "create", topic, "--config", "retention.time=forever", *flags)
+    if flags:
+        cluster.cli("topics", "create", topic, "--config", "retention.time=forever", *flags)
+    else:
+        cluster.api().call("TopicService/CreateTopic", topic={"topic": topic, "partitions": 1, "config": {"retentionTimeMs": -1}})
 
 
 def produce(cluster: StoredCluster, topic: str, count: int, *flags: str, name: str | None = None) -> None:
@@ -36,6 +45,22 @@ def produce(cluster: StoredCluster, topic: str, count: int, *flags: str, name: s
                                         "headers": {"n": str(n), "source": "made"}, "timestamp": 1_700_000_000_000 + n * 1000}) + "\n"
                             for n in range(count)), encoding="utf-8")
     cluster.cli("produce", topic, "--from-json", "--file", str(path), "--batch-bytes", "2KiB", *flags)
+
+
+def record_of(key: str, value: str | None, headers: dict[str, str] | None = None) -> dict[str, object]:
+    def encoded(text: str) -> str:
+        return base64.b64encode(text.encode()).decode()
+
+    return {"key": encoded(key), "value": value and encoded(value),
+            "headers": [{"key": name, "value": encoded(text)} for name, text in (headers or {}).items()]}
+
+
+def write(api: JsonApi, topic: str, *records: dict[str, object]) -> None:
+    api.call("ProducerService/Produce", topic=topic, partition=0, batch={"records": {"records": records}})
+
+
+def configure(api: JsonApi, topic: str, **config: object) -> None:
+    api.call("TopicService/UpdateTopic", topic={"topic": topic, "config": config}, updateMask=",".join(f"config.{key}" for key in config))
 
 
 def large(name: str) -> str:
@@ -135,20 +160,147 @@ def fill_finished_transactions(cluster: StoredCluster) -> None:
     api.call("TopicService/TrimPartition", topic="ledger-trimmed", beforeOffset=3)
 
 
+def fill_compacted(cluster: StoredCluster) -> None:
+    """Its segments have gaps and a tombstone, and have lost another one. Its log has superseded records that are too young to go."""
+    api = cluster.api()
+    create(cluster, "table", "--config", "compaction=on")
+    configure(api, "table", compactionMinAgeMs=0, compactionMaxAgeMs=CENTURY_MS, compactionDeletesMs=0)
+    write(api, "table", record_of("early", "only in a segment"), record_of("expired", "gone"), record_of("deleted", "gone"))
+    write(api, "table", record_of("expired", None))
+    for codec in ("gzip", "lz4", "zstd"):
+        produce(cluster, "table", 20, "--compression", codec, name=codec)
+
+    def compact() -> list[str]:
+        write(api, "table", record_of("often", "old"))
+        api.call("TopicService/CompactPartition", topic="table")
+        return [record["key"] for record in api.read("table")]
+
+    wait_until(lambda: "expired" not in compact(), "the tombstone has expired")
+    configure(api, "table", compactionDeletesMs=CENTURY_MS)
+    write(api, "table", record_of("deleted", None))
+    compact()
+    configure(api, "table", compactionMinAgeMs=CENTURY_MS)
+    write(api, "table", record_of("often", "newer"), record_of("often", "newest"))
+
+
+def kafka_transaction(cluster: StoredCluster, outcome: str, topics: list[str], offset: int) -> None:
+    """Writes the outcome to the topics, and an offset of the group kafka-pipeline. It is committed, aborted or open."""
+    # Only a recording needs this package.
+    from confluent_kafka import Consumer, Producer, TopicPartition
+
+    settings = {"bootstrap.servers": cluster.bootstrap(), **dict(flag[2:].split("=") for flag in cluster.kcat_flags())}
+    producer = Producer({**settings, "transactional.id": f"kafka-{outcome}", "transaction.timeout.ms": OPEN_TIMEOUT_MS})
+    consumer = Consumer({**settings, "group.id": "kafka-pipeline"})
+    producer.init_transactions()
+    producer.begin_transaction()
+    for topic in topics:
+        producer.produce(topic, key="transaction", value=outcome, partition=0)
+    producer.send_offsets_to_transaction([TopicPartition("plain", 0, offset)], consumer.consumer_group_metadata())
+    demand(producer.flush(60) == 0, "Kafka's producer has not sent its records")
+    if outcome == "committed":
+        producer.commit_transaction()
+    elif outcome == "aborted":
+        producer.abort_transaction()
+    consumer.close()
+
+
+def fill_tiered(cluster: StoredCluster) -> None:
+    """The older records of a topic are only in the bucket, with Kafka's transactions among them. Another topic is restored from there."""
+    api = cluster.api()
+    for topic in ("tiered", "kafka-ledger"):
+        create(cluster, topic)
+    produce(cluster, "tiered", 100)
+    for offset, outcome in enumerate(("committed", "aborted"), start=7):
+        kafka_transaction(cluster, outcome, ["tiered", "kafka-ledger"], offset)
+    write(api, "tiered", record_of("last", "in the bucket"))
+    uploaded = api.read("tiered")
+    configure(api, "tiered", tiering="TIERING_ON", tieringLagMs=1_000, localRetentionTimeMs=1_000)
+
+    def is_restorable() -> bool:
+        request = {"topic": {"topic": "restored"}, "restoreFrom": "tiered", "validateOnly": True}
+        return (not api.refusal("TopicService/CreateTopic", **request) and
+                int(api.call("TopicService/CreateTopic", **request)["restored"].get("records", 0)) >= len(uploaded))
+
+    wait_until(is_restorable, "a manifest lists all records", 180)
+    wait_until(lambda: any(cluster.bucket.rglob("*.catalog")), "the bucket has a catalog")
+    configure(api, "tiered", tieringLagMs=CENTURY_MS)
+    api.call("TopicService/CreateTopic", topic={"topic": "restored"}, restoreFrom="tiered")
+    write(api, "tiered", record_of("last", "in the log"))
+
+
+def fill_queues(cluster: StoredCluster) -> str:
+    """The group mail has a job in each state. The dead job of the group stuck waits for its deleted topic. Returns the open lease."""
+    api = cluster.api()
+    for topic in ("jobs", "jobs.dead", "jobs.lost"):
+        create(cluster, topic)
+    # A new leader starts each lease anew, so one hour is enough.
+    settings: dict[str, object] = {"leaseMs": 3_600_000, "keyOrder": True, "scheduled": True}
+    for group, dead_letters in {"mail": "jobs.dead", "stuck": "jobs.lost", "deleted": ""}.items():
+        api.call("QueueService/CreateQueueGroup", group=group, topics=["jobs"], config=dict(settings, deadLetterTopic=dead_letters))
+    api.call("QueueService/DeleteQueueGroup", group="deleted")
+    api.call("TopicService/DeleteTopic", topic="jobs.lost")
+    write(api, "jobs", *(record_of(name, name) for name in ("accepted", "accepted in a transaction", "dead", "leased", "released")),
+          record_of("delayed", "delayed", {"almadia-deliver-at": str(YEAR_2200_MS)}), record_of("leased", "behind its key"))
+
+    def settle(group: str, action: str, lease: str, transaction: str = "", **fields: object) -> Any:
+        settlement: dict[str, object] = {"lease": lease, "action": f"SETTLE_ACTION_{action}", **fields}
+        return api.call("QueueService/Settle", group=group, topic="jobs", settlements=[settlement], transaction=transaction)["results"][0]
+
+    def receive(group: str, count: int) -> list[str]:
+        answer = api.call("QueueService/Receive", group=group, topic="jobs", maxRecords=count, maxWaitMs=30_000)
+        return [record["lease"] for record in answer["records"]]
+
+    accepted, in_transaction, dead, leased, released = receive("mail", 10)
+    settle("mail", "ACCEPT", accepted)
+    handle = api.call("TransactionService/BeginTransaction")["transaction"]
+    api.commit({"transaction": handle}, queueReceipts=[settle("mail", "ACCEPT", in_transaction, handle)["receipt"]])
+    settle("mail", "REJECT", dead, reason="no such address")
+    settle("mail", "RELEASE", released, delayMs=1)
+    settle("stuck", "REJECT", receive("stuck", 1)[0])
+    write(api, "jobs", record_of("new", "new"))
+    wait_until(lambda: api.read("jobs.dead"), "the dead letter is written")
+    return leased
+
+
+def fill_users(cluster: StoredCluster) -> dict[str, str]:
+    """Users with passwords, whose only rights are ACLs. Returns the passwords by name."""
+    api = cluster.api()
+    passwords = {name: f"the password of {name}" for name in ("alice", "bob", "removed")}
+    for name, password in passwords.items():
+        api.call("AccessService/SetPassword", name=name, password=password)
+    api.call("AccessService/SetPassword", name="removed", removed=["SCRAM_MECHANISM_SHA_256", "SCRAM_MECHANISM_SHA_512"])
+    acls = [{"principal": f"User:{name}", "resourceType": "TOPIC", "resourceName": topic, "prefixed": topic == "ledger-",
+             "operation": "READ"}
+            for name, topic in (("alice", "plain"), ("alice", "table"), ("bob", "ledger-"), ("removed", "table"))]
+    api.call("AccessService/ChangeAcls", added=acls)
+    api.call("AccessService/ChangeAcls", removed=acls[:1])
+    return passwords
+
+
+def trim_metadata(cluster: StoredCluster) -> None:
+    """All earlier metadata is then only in a checkpoint. ReleasedLogs makes sure of that."""
+    api = cluster.api()
+    for n in range(METADATA_COMMANDS):
+        api.call("TopicService/UpdateTopic", topic={"topic": "plain", "labels": {"n": str(n)}}, updateMask="labels")
+
+
 def leave_transactions_unfinished(cluster: StoredCluster) -> dict[str, object]:
-    """One is open. Another is committed, but its only replica was killed before the release. Returns the commit of the open one."""
+    """One of each kind is open. Another is committed, but its only replica was killed before the release. Returns an open one's commit."""
     api, victim = cluster.api(), cluster.ids[-1]
     api.call("TopicService/CreateTopic", assignments=[{"brokerIds": [victim]}],
              topic={"topic": "ledger-pending", "partitions": 1, "replicationFactor": 1, "config": {"retentionTimeMs": -1}})
     pending = api.stage("ledger-pending", [0], "committed before the kill, released after it", timeoutMs=OPEN_TIMEOUT_MS)
     staged = api.stage("ledger", [0, 1], "open", timeoutMs=OPEN_TIMEOUT_MS)
+    kafka_transaction(cluster, "open", ["kafka-ledger"], 9)
+    write(api, "kafka-ledger", record_of("plain", "behind the open transaction"))
     cluster.kill(victim)
     wait_until(lambda: not api.refusal("TransactionService/CommitTransaction", **pending), "the commit is decided")
 
     def states() -> list[str]:
         return sorted(each.get("state", "") for each in api.call("TransactionService/ListTransactions").get("transactions", []))
 
-    wait_until(lambda: states() == ["TRANSACTION_STATE_COMMITTED", "TRANSACTION_STATE_OPEN"], "one is committed and one open", 30)
+    wait_until(lambda: states() == ["TRANSACTION_STATE_COMMITTED", *["TRANSACTION_STATE_OPEN"] * 2], "one is committed and two open", 30)
+    demand(len(api.read("kafka-ledger")) == 1, "Kafka's open transaction does not hold readers back")
     return staged
 
 
@@ -172,15 +324,18 @@ def fill_access(cluster: StoredCluster) -> dict[str, str]:
 
 
 def fill(cluster: StoredCluster) -> dict[str, object]:
-    """Returns what clients hold afterwards: tokens, and the commit of an open transaction."""
+    """Returns what clients hold afterwards: tokens, passwords, a lease, and the commit of an open transaction."""
     held: dict[str, object] = {}
     if cluster.kind.has_payload_files:
         fill_payload_files(cluster)
     fill_plain(cluster)
     if cluster.kind.secured:
-        held["tokens"] = fill_access(cluster)
+        held["tokens"], held["passwords"] = fill_access(cluster), fill_users(cluster)
+    fill_compacted(cluster)
+    fill_tiered(cluster)
+    held["lease"] = fill_queues(cluster)
     if len(cluster.ids) > 1:
-        for step in (fill_topic_settings, fill_grown_topic, fill_kafka, fill_finished_transactions):
+        for step in (fill_topic_settings, trim_metadata, fill_grown_topic, fill_kafka, fill_finished_transactions):
             step(cluster)
     if cluster.kind.has_payload_files:
         # These make the store flush all the above into table files. The last ones are still in the journal at the kill.

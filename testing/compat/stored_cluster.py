@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The brokers of one archive, and all that a user can see of what they store."""
 
+import base64
 import hashlib
 import json
 import pathlib
@@ -13,6 +14,9 @@ from kafka_cluster import KafkaCluster, run_kcat
 
 FLAGS = ("--set", "memtable-bytes=1MiB", "--set", "election-timeout-ms=2000")
 VALUE_CHARS_MAX = 1_000
+# What a partition shows of its segments, and a queue of its records. Protobuf's JSON leaves out a zero.
+SEGMENT_FIELDS = ("segments", "compactedBefore", "uploadedBytes", "uploadedLocalBytes")
+QUEUE_FIELDS = ("backlog", "leased", "waiting", "dead", "deliveries", "accepted", "deadLettered", "discarded", "lost")
 
 
 class Kind(NamedTuple):
@@ -26,6 +30,10 @@ class Kind(NamedTuple):
     def has_payload_files(self) -> bool:
         return self.format >= 7
 
+    @property
+    def has_segments(self) -> bool:
+        return self.format >= 9
+
 
 def shortened(text: str) -> str:
     return text if len(text) <= VALUE_CHARS_MAX else f"sha256 {hashlib.sha256(text.encode()).hexdigest()}"
@@ -38,6 +46,10 @@ class StoredCluster(KafkaCluster):
         super().__init__(directory, kind.brokers)
         self.kind, self.certs = kind, None
         self.flags += FLAGS
+        # A single broker has its object store in its data directory.
+        self.bucket = directory / ("bucket" if kind.brokers > 1 else "data-1/objects")
+        if kind.has_segments and kind.brokers > 1:
+            self.flags += ("--set", f"object-store=file:{self.bucket}")
         if kind.secured:
             certificates = Certificates(self)
             certificates.log_in()
@@ -47,6 +59,12 @@ class StoredCluster(KafkaCluster):
 
     def api(self, token: str = "") -> JsonApi:
         return JsonApi(self, certs=self.certs, token=token)
+
+    def api_of_user(self, name: str, password: str) -> JsonApi:
+        # With a token, it presents no certificate.
+        api = self.api(token="replaced")
+        api.headers["authorization"] = "Basic " + base64.b64encode(f"{name}:{password}".encode()).decode()
+        return api
 
     def kcat_flags(self) -> list[str]:
         if not self.certs:
@@ -63,6 +81,19 @@ class StoredCluster(KafkaCluster):
         for broker in self.ids:
             count = len(list(self.directory.glob(f"data-{broker}/journal/*.payloads")))
             demand((count > 0) == self.kind.has_payload_files, f"broker {broker} has {count} payload files")
+            demand(bool(self.segment_names(broker)) == self.kind.has_segments, f"broker {broker} has {self.segment_names(broker)}")
+        if self.kind.has_segments:
+            uploaded = {path.name for path in self.bucket.rglob("*.segment")}
+            demand(uploaded.difference(*map(self.segment_names, self.ids)), "no segment is only in the bucket")
+            for ending in ("manifest", "catalog"):
+                demand(any(self.bucket.rglob(f"*.{ending}")), f"the bucket has no {ending}")
+
+    def segment_names(self, broker: int) -> set[str]:
+        return {path.name for path in self.directory.glob(f"data-{broker}/segments/*/*.segment")}
+
+    def wait_ready(self, *brokers: int, seconds: int = 300) -> None:
+        """On a very busy machine, three brokers take more than a minute to start."""
+        super().wait_ready(*brokers, seconds=seconds)
 
     def wait_healthy(self, seconds: int = 120) -> None:
         wait_until(lambda: self.api().call("ClusterService/GetClusterHealth").get("healthy"), "the cluster is healthy", seconds)
@@ -74,15 +105,17 @@ class StoredCluster(KafkaCluster):
     def topic(self, described: dict[str, Any]) -> dict[str, object]:
         api, name = self.api(), described["topic"]
         partitions = [{"partition": p.get("partition", 0), "logStartOffset": p.get("logStartOffset", "0"),
-                       "highWatermark": p.get("highWatermark", "0"), "replicas": sorted(r["brokerId"] for r in p["replicas"])}
+                       "highWatermark": p.get("highWatermark", "0"), "replicas": sorted(r["brokerId"] for r in p["replicas"]),
+                       **{field: int(p.get(field, 0)) for field in SEGMENT_FIELDS}}
                       for p in api.call("TopicService/ListPartitions", topic=name)["partitions"]]
-        return {"records": [record | {"value": shortened(record["value"])} for record in api.read(name)], "partitions": partitions,
+        records = [record | {"value": record["value"] and shortened(record["value"])} for record in api.read(name)]
+        return {"records": records, "partitions": partitions,
                 "config": described["config"], "labels": described.get("labels", {}),
                 "producers": api.call("ProducerService/ListProducers", topic=name).get("producers", [])}
 
-    def read_by_kafka(self, topic: str) -> list[str]:
+    def read_by_kafka(self, topic: str, isolation: str = "read_committed") -> list[str]:
         read = run_kcat(self.bootstrap(), *self.kcat_flags(), "-C", "-t", topic, "-e", "-Xcheck.crcs=true", "-Xfetch.wait.max.ms=10",
-                        "-f", "%p %o %T %k %h %s\n")
+                        f"-Xisolation.level={isolation}", "-f", "%p %o %T %k %h %s\n")
         return sorted(map(shortened, read.stdout.splitlines()))
 
     def access(self, tokens: dict[str, str]) -> dict[str, object]:
@@ -94,6 +127,34 @@ class StoredCluster(KafkaCluster):
                 "reads by key": {name: self.api(token).refusal("ConsumerService/Fetch", topic="plain", position={"earliest": {}})
                                  for name, token in tokens.items()}}
 
+    def read_with_password(self, name: str, password: str) -> list[str]:
+        """The first record of a topic, on the Kafka port."""
+        return run_kcat(self.bootstrap(), "-Xsecurity.protocol=sasl_ssl", f"-Xssl.ca.location={self.certs}/ca.crt",
+                        "-Xsasl.mechanism=PLAIN", f"-Xsasl.username={name}", f"-Xsasl.password={password}",
+                        "-C", "-t", "table", "-p", "0", "-c", "1").stdout.splitlines()
+
+    def users(self, passwords: dict[str, str]) -> dict[str, object]:
+        def reads(name: str, password: str) -> dict[str, str]:
+            api = self.api_of_user(name, password)
+            return {topic: api.refusal("ConsumerService/Fetch", topic=topic, position={"earliest": {}}) or "allowed"
+                    for topic in ("table", "ledger-trimmed", "plain")}
+
+        return {"acls": self.api().call("AccessService/ListAcls")["acls"],
+                "reads": {name: reads(name, password) for name, password in passwords.items()},
+                "reads with a wrong password": reads("alice", "wrong"),
+                "read on the Kafka port": self.read_with_password("alice", passwords["alice"])}
+
+    def queue_group(self, name: str) -> dict[str, object]:
+        group = self.api().call("QueueService/GetQueueGroup", group=name)["group"]
+        return {"config": group["config"], "queues": {
+            f"{queue['topic']}/{p.get('partition', 0)}": {"oldestOffset": int(p.get("oldestOffset", 0)),
+                                                          **{field: int(p["stats"].get(field, 0)) for field in QUEUE_FIELDS}}
+            for queue in group["queues"] for p in queue["partitions"]}}
+
+    def latest(self, key: str) -> str | None:
+        answer = self.api().call("ConsumerService/GetLatest", topic="table", key=base64.b64encode(key.encode()).decode())
+        return base64.b64decode(answer["record"]["value"]).decode() if "record" in answer else None
+
     def contents(self, held: dict[str, Any]) -> dict[str, Any]:
         """Leaves out what changes with each start or with time. `held` is the result of `fill`."""
         api = self.api()
@@ -104,6 +165,16 @@ class StoredCluster(KafkaCluster):
             seen["access"] = self.access(held["tokens"])
         if "kafka" in topics:
             seen["read by Kafka's client"] = {topic: self.read_by_kafka(topic) for topic in ("kafka", "large", "ledger", "grown")}
+        if "table" in topics:
+            seen["latest"] = {key: self.latest(key) for key in ("early", "often", "deleted", "expired")}
+        if "kafka-ledger" in topics:
+            seen["Kafka's transactions"] = {topic: {level: self.read_by_kafka(topic, f"read_{level}")
+                                                    for level in ("committed", "uncommitted")} for topic in ("kafka-ledger", "tiered")}
+        if "passwords" in held:
+            seen["users"] = self.users(held["passwords"])
+        if "lease" in held:
+            seen["queue groups"] = {each["group"]: self.queue_group(each["group"])
+                                    for each in api.call("QueueService/ListQueueGroups")["groups"]}
         if "ledger" in topics:
             begun = api.call("TransactionService/BeginTransaction", producerId="teller")
             seen["transactional producers"] = {"teller": {key: begun.get(key) for key in ("producerEpoch", "note")}}

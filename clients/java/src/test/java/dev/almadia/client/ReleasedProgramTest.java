@@ -35,6 +35,11 @@ class ReleasedProgramTest {
   @MethodSource("releases")
   void japicmpComparesWithEachRelease(String release) {
     assertThat(Path.of("pom.xml")).content().contains("/compat/" + release + "/client.jar");
+    if (Files.exists(COMPAT.resolve(release).resolve("testkit.jar"))) {
+      assertThat(Path.of("../testkit/pom.xml"))
+          .content()
+          .contains("/compat/" + release + "/testkit.jar");
+    }
   }
 
   @ParameterizedTest

@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What brokers must show and do after they start from the data of fill.py."""
+
+import base64
+import shutil
+from typing import Any
+
+from cluster import demand
+from stored_cluster import Kind, StoredCluster
+
+ALLOWED, DENIED, UNKNOWN = "allowed", "ACCESS_DENIED", "UNAUTHENTICATED"
+OTHER_CLUSTER = "00000000-0000-0000-0000-000000000000"
+
+
+def demand_equal(found: object, wanted: object, what: str) -> None:
+    demand(found == wanted, f"{what}: expected {wanted!r}, found {found!r}")
+
+
+def demand_segments(seen: dict[str, Any]) -> None:
+    table, tiered, restored = (seen["topics"][name] for name in ("table", "tiered", "restored"))
+    partition = table["partitions"][0]
+    demand(partition["segments"] > 0 and partition["compactedBefore"] > len(table["records"]), f"table is not compacted: {partition}")
+    demand_equal(seen["latest"], {"early": "only in a segment", "often": "newest", "deleted": None, "expired": None}, "the latest values")
+    demand_equal([record["key"] for record in table["records"] if record["value"] is None], ["deleted"], "the tombstones")
+    partition = tiered["partitions"][0]
+    demand(partition["uploadedBytes"] > 0 and partition["uploadedLocalBytes"] == 0, f"tiered has not left the disks: {partition}")
+    demand_equal([record["value"] for record in restored["records"]], [record["value"] for record in tiered["records"][:-1]], "restored")
+
+
+def demand_kafka_transactions(seen: dict[str, Any], has_open: bool) -> None:
+    """The brokers have aborted the open transaction. Only a reader of uncommitted records gets those of aborted ones."""
+    for topic, reads in seen["Kafka's transactions"].items():
+        outcomes = {level: sorted(line.split()[-1] for line in lines if line.split()[3] == "transaction") for level, lines in reads.items()}
+        left_open = ["open"] if has_open and topic == "kafka-ledger" else []
+        demand_equal(outcomes, {"committed": ["committed"], "uncommitted": ["aborted", "committed", *left_open]}, topic)
+    demand_equal([offset for _, offset in seen["groups"]["kafka-pipeline"]], ["7"], "the offsets of the committed transaction")
+
+
+def demand_queues(seen: dict[str, Any]) -> None:
+    wanted = {"mail": {"backlog": 5, "leased": 1, "accepted": 2, "deadLettered": 1}, "stuck": {"dead": 1}}
+    demand_equal(seen["queue groups"].keys(), wanted.keys(), "the queue groups")
+    for group, figures in wanted.items():
+        demand_equal({name: seen["queue groups"][group]["queues"]["jobs/0"][name] for name in figures}, figures, group)
+    demand_equal([record["value"] for record in seen["topics"]["jobs.dead"]["records"]], ["dead"], "the dead letters")
+
+
+def demand_users(users: dict[str, Any]) -> None:
+    demand_equal({name: list(reads.values()) for name, reads in users["reads"].items()},
+                 {"alice": [ALLOWED, DENIED, DENIED], "bob": [DENIED, ALLOWED, DENIED], "removed": [UNKNOWN] * 3}, "the users' reads")
+    demand_equal(set(users["reads with a wrong password"].values()), {UNKNOWN}, "reads with a wrong password")
+    demand_equal(users["read on the Kafka port"], ["only in a segment"], "the read with a password on the Kafka port")
+
+
+def demand_filled(seen: dict[str, Any], kind: Kind) -> None:
+    """The release has stored what fill.py intends. Without this, a later version could equal an archive that lacks a feature."""
+    demand_segments(seen)
+    demand_kafka_transactions(seen, has_open=kind.brokers > 1)
+    demand_queues(seen)
+    if kind.secured:
+        demand_users(seen["users"])
+
+
+def copy_backup(cluster: StoredCluster) -> None:
+    """Running brokers replace their catalog. So the release's objects also get the id of another cluster, where nobody writes."""
+    [own] = (marker.parent for marker in cluster.bucket.glob("*/marker"))
+    shutil.copytree(own, own.with_name(OTHER_CLUSTER))
+
+
+def demand_restorable(cluster: StoredCluster, seen: dict[str, Any]) -> None:
+    """A restore reads the release's catalog, manifest and objects."""
+    api = cluster.api()
+    api.call("TopicService/CreateTopic", topic={"topic": "restored-again"}, restoreFrom=f"{OTHER_CLUSTER}/tiered")
+    demand_equal([record | {"topic": "restored"} for record in api.read("restored-again")],
+                 [record | {"topic": "restored"} for record in seen["topics"]["restored"]["records"]], "the restored records")
+    api.call("TopicService/DeleteTopic", topic="restored-again")
+
+
+def demand_queues_work(cluster: StoredCluster, lease: str) -> None:
+    """Workers get the unfinished jobs with their counts of deliveries, but not the delayed one. The release's lease still holds."""
+    api, queue = cluster.api(), {"group": "mail", "topic": "jobs"}
+
+    def demand_jobs(wanted: dict[str, int]) -> None:
+        got: dict[str, int] = {}
+        while len(got) < len(wanted):
+            records = api.call("QueueService/Receive", **queue, maxRecords=10, maxWaitMs=30_000).get("records")
+            demand(records, f"the queue has delivered only {got} of {wanted}")
+            got |= {base64.b64decode(each["record"]["value"]).decode(): each["deliveryCount"] for each in records}
+        demand_equal(got, wanted, "the jobs and their deliveries")
+
+    demand_jobs({"released": 2, "new": 1})
+    settled = api.call("QueueService/Settle", **queue, settlements=[{"lease": lease, "action": "SETTLE_ACTION_ACCEPT"}])
+    demand_equal(settled["results"][0]["outcome"], "WRITE_OUTCOME_APPLIED", "the accept of the release's lease")
+    demand_jobs({"behind its key": 1})
+    api.call("QueueService/Redrive", **queue, offsets=[2])
+    demand_jobs({"dead": 1})
