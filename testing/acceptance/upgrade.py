@@ -2,6 +2,7 @@
 """Released brokers become today's, one after the other, under the load of released clients."""
 
 import argparse
+import base64
 import collections
 import pathlib
 import re
@@ -23,6 +24,7 @@ NEEDS_LEVEL: dict[int, tuple[str, dict[str, object]]] = {
         {"topic": {"topic": "large", "partitions": 1, "config": {"maxBatchBytes": 10 << 20}}, "validateOnly": True}),
 }
 TRANSACTIONS_LEVEL = 1
+QUEUES_LEVEL = 2
 # The longest that brokers allow by default.
 TRANSACTION_TIMEOUT_MS = 900_000
 
@@ -73,8 +75,55 @@ def transact(cluster: Cluster, phase: str) -> list[str]:
     return committed
 
 
+class TieredQueue:
+    """A compacted and tiered topic with a queue group. Brokers of both versions make, copy and read its segments, and lease its jobs."""
+
+    TOPIC = "jobs"
+    QUEUE = {"group": "workers", "topic": TOPIC}
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster, self.api = cluster, JsonApi(cluster)
+        self.values: dict[str, str] = {}
+        self.api.call("TopicService/CreateTopic", topic={"topic": self.TOPIC, "partitions": 1, "replicationFactor": 3, "config": {
+            "compaction": "COMPACTION_ON", "compactionMinAgeMs": 0, "tiering": "TIERING_ON", "tieringLagMs": 1_000,
+            "localRetentionTimeMs": 30_000}})
+        self.api.call("QueueService/CreateQueueGroup", group="workers", topics=[self.TOPIC], config={"leaseMs": 3_600_000})
+        self.spanning_lease = self.lease(self.api, "spanning", "spanning")
+
+    def lease(self, api: JsonApi, key: str, value: str) -> str:
+        """Writes a job, which must be the only one that the queue then delivers."""
+        api.send(f"/v1/topics/{self.TOPIC}/records?key={key}", value.encode())
+        self.values[key] = value
+        jobs = api.call("QueueService/Receive", **self.QUEUE, maxRecords=10, maxWaitMs=30_000).get("records", [])
+        demand([base64.b64decode(job["record"]["value"]).decode() for job in jobs] == [value], f"instead of the job {value}: {jobs}")
+        return jobs[0]["lease"]
+
+    def accept(self, api: JsonApi, lease: str) -> None:
+        result = api.call("QueueService/Settle", **self.QUEUE, settlements=[{"lease": lease, "action": "SETTLE_ACTION_ACCEPT"}])
+        demand(result["results"][0]["outcome"] == "WRITE_OUTCOME_APPLIED", f"an accept: {result}")
+
+    def work(self, phase: str) -> None:
+        """Does a job through each broker, and compacts. Each broker then serves the newest record of each key."""
+        apis = {broker: JsonApi(self.cluster, broker) for broker in self.cluster.ids}
+        for broker, api in apis.items():
+            self.accept(api, self.lease(api, f"through-{broker}", f"{phase}-{broker}"))
+        self.api.call("TopicService/CompactPartition", topic=self.TOPIC)
+        for broker, api in apis.items():
+            read = sorted((record["key"], record["value"]) for record in api.read(self.TOPIC))
+            demand(read == sorted(self.values.items()), f"{phase}: broker {broker} reads {read}")
+
+    def finish(self) -> None:
+        self.accept(self.api, self.spanning_lease)
+        partition = self.api.call("TopicService/ListPartitions", topic=self.TOPIC)["partitions"][0]
+        demand(int(partition.get("uploadedBytes", 0)) > 0, f"nothing was uploaded: {partition}")
+        verify_equal(self.cluster, self.TOPIC)
+
+
 def finish(cluster: Cluster, release: Release) -> bool:
-    """Ends the upgrade. Every broker refuses the new features before that, and allows them right after it. Whether there were any."""
+    """Ends the upgrade. Every broker refuses the new features before that, and allows them right after it.
+
+    Returns whether there were any. From a release with today's level, the command succeeds and changes nothing.
+    """
     status = JsonApi(cluster).call("ClusterService/GetUpgrade")
     demand(status.get("featureLevel", 0) == release.feature_level, f"the level has changed before the end of the upgrade: {status}")
     new_calls = [NEEDS_LEVEL[level + 1] for level in range(release.feature_level, status["availableLevel"])]
@@ -85,6 +134,8 @@ def finish(cluster: Cluster, release: Release) -> bool:
     demand((before := refusals()) <= {"FEATURE_NOT_ENABLED"}, f"new features before the end of the upgrade: {before}")
     cluster.cli("cluster", "upgrade", "finish", "--yes")
     demand((after := refusals()) <= {""}, f"new features after the upgrade: {after}")
+    level = JsonApi(cluster).call("ClusterService/GetUpgrade")["featureLevel"]
+    demand(level == max(NEEDS_LEVEL), f"the upgrade has ended at feature level {level}")
     return bool(new_calls)
 
 
@@ -124,12 +175,15 @@ def upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
 def upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Release) -> str:
     released, has_transactions = release.command(), release.feature_level >= TRANSACTIONS_LEVEL
     cluster.commands = {b: released for b in cluster.ids}
+    if has_queues := release.feature_level >= QUEUES_LEVEL:
+        cluster.flags += ("--set", f"object-store=file:{cluster.directory / 'bucket'}")
     cluster.start()
     cluster.wait_ready()
     make_topic(cluster, args.partitions)
     make_topic(cluster, len(LEDGER_PARTITIONS), LEDGER)
     committed = transact(cluster, "before") if has_transactions else []
     spanning = JsonApi(cluster).stage(LEDGER, LEDGER_PARTITIONS, "spanning", timeoutMs=TRANSACTION_TIMEOUT_MS) if has_transactions else None
+    queue = TieredQueue(cluster) if has_queues else None
     got = cluster.directory / "group.txt"
     with open(got, "wb") as out, open(cluster.directory / "group.err", "wb") as err:
         member = subprocess.Popen([released, "consume", "-g", "upgrade", TOPIC, "--server", cluster.servers(), "-f", "%p %o\\n"],
@@ -148,6 +202,8 @@ def upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Release) -
         down[cluster.endpoint(broker)].append(restart(cluster, load, broker, command, name))
         if has_transactions:
             committed += transact(cluster, f"step-{step}")
+        if queue:
+            queue.work(f"step-{step}")
     load.phase("after")
     if spanning:
         JsonApi(cluster).commit(spanning)
@@ -161,10 +217,13 @@ def upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Release) -
     committed += transact(cluster, "after")
     start_released_broker(cluster, cluster.ids[-1], released, is_too_old=has_new_level)
     demand_released_client_reads(cluster, released, committed)
+    if queue:
+        queue.finish()
     verify_equal(cluster, LEDGER)
     verify_equal(cluster, TOPIC)
     ending = ("new features were refused before the end of the upgrade, and a released broker after it" if has_new_level else
               "the feature level is the same, and a released broker still serves")
     return (f"{len(steps)} restarts, one back and forth, {args.partitions} partitions at {args.rate}/s; {figures(report)}; "
             f"a group of the released version got every record, {again} of them again; {ending}; the released client read "
-            f"{len(committed)} transactions{', one of them open through all restarts' if spanning else ''}; logs equal")
+            f"{len(committed)} transactions{', one of them open through all restarts' if spanning else ''}; "
+            f"{'a compacted, tiered queue worked after each restart; ' if queue else ''}logs equal")
