@@ -26,7 +26,6 @@ import dev.almadia.internal.v1.CatalogGroup;
 import dev.almadia.internal.v1.CatalogTopic;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.PartitionRecord;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStore.Item;
@@ -97,8 +96,7 @@ public final class Catalogs {
   private CompletableFuture<Ok> turn() {
     GroupView view = broker.raft().view(MetadataImage.METADATA_GROUP);
     if (view == null
-        || view.role() != Role.LEADER
-        || !view.confirmed()
+        || !view.leads()
         || view.appliedIndex() < view.commitIndex()
         || !Features.isUsed(Feature.OBJECT_STORE, broker.image())) {
       return CompletableFuture.completedFuture(Ok.OK);

@@ -5,7 +5,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Router;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import java.util.List;
 
@@ -27,7 +26,7 @@ final class DiskRedundancyCheck {
   /** Why the disk is still needed, as the end of a sentence; empty if it is not. */
   String neededFor(int brokerId) {
     GroupView metadata = context.raft().view(MetadataImage.METADATA_GROUP);
-    if (metadata == null || metadata.role() != Role.LEADER || !metadata.confirmed()) {
+    if (metadata == null || !metadata.leads()) {
       return "the metadata, which has no known leader";
     }
     MetadataImage image = context.image();

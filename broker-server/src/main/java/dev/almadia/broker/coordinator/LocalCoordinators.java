@@ -32,7 +32,6 @@ import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.internal.v1.WatchMemberRequest;
 import dev.almadia.internal.v1.WatchMemberResponse;
 import dev.almadia.raft.core.EntryDraft;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.Proposal;
 import dev.almadia.raft.shard.ProposalFailure;
@@ -119,7 +118,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   @Override
   public void viewChanged(GroupView view) {
     ActiveCoordinator present = active.get(view.groupId());
-    boolean leads = view.role() == Role.LEADER && view.confirmed();
+    boolean leads = view.leads();
     if (present != null && (!leads || present.term() != view.term())) {
       active.remove(view.groupId());
       present.end(noLeader(view.groupId()));

@@ -20,7 +20,6 @@ import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.internal.v1.QueueChange;
 import dev.almadia.internal.v1.RowRun;
 import dev.almadia.internal.v1.RowState;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.QueueConfig;
 import dev.almadia.v1.ReceiveResponse;
@@ -160,7 +159,7 @@ final class QueueLane {
   /** Null if the lane's term is over, or its queue is gone. */
   @Nullable QueueFacts facts(@Nullable GroupView view) {
     QueueImage queue = QueueImage.find(broker.image(), group, partition.raftGroupId());
-    if (queue == null || view == null || view.role() != Role.LEADER || view.term() != term) {
+    if (queue == null || view == null || !view.leadsIn(term)) {
       return null;
     }
     QueueConfig config = queue.config();

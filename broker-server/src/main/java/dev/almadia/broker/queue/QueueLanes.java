@@ -19,7 +19,6 @@ import dev.almadia.broker.routing.ReplicaSweep;
 import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.QueueChange;
 import dev.almadia.internal.v1.StoredQueueGroup;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.QueueConfig;
 import java.util.HashMap;
@@ -112,7 +111,7 @@ final class QueueLanes {
   }
 
   private static boolean leads(GroupView view) {
-    return view.role() == Role.LEADER && view.confirmed();
+    return view.leads();
   }
 
   synchronized void closed(QueueLane lane) {

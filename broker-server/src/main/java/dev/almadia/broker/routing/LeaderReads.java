@@ -6,7 +6,6 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.core.Router;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.ProposalFailure;
 import dev.almadia.raft.shard.ReadCallback;
@@ -65,9 +64,6 @@ public final class LeaderReads {
   }
 
   static List<Long> ledAmong(List<GroupView> views) {
-    return views.stream()
-        .filter(view -> view.role() == Role.LEADER && view.confirmed())
-        .map(GroupView::groupId)
-        .toList();
+    return views.stream().filter(GroupView::leads).map(GroupView::groupId).toList();
   }
 }

@@ -11,7 +11,6 @@ import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import java.util.Collections;
 import java.util.List;
@@ -121,6 +120,6 @@ public final class TopicLookup {
 
   private boolean leadsMetadata() {
     GroupView view = broker.raft().view(MetadataImage.METADATA_GROUP);
-    return view != null && view.role() == Role.LEADER && view.confirmed();
+    return view != null && view.leads();
   }
 }

@@ -15,7 +15,6 @@ import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.SetBrokerState;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.link.PeerBatch;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.ShardLimits;
@@ -216,7 +215,7 @@ public final class LiveCluster implements AutoCloseable {
   }
 
   private static boolean leads(GroupView view) {
-    return view != null && view.role() == Role.LEADER && view.confirmed();
+    return view != null && view.leads();
   }
 
   /** How many wait at the partition's leader for news of it. */

@@ -12,7 +12,6 @@ import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.security.tls.TestCertificates;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -197,7 +196,7 @@ public final class TestCluster implements AutoCloseable {
   private void assertLed(RunningBroker asked, long groupId) {
     Broker leader = brokers.get(asked.router().leaderOf(groupId).brokerId());
     GroupView view = leader == null ? null : leader.running().raft().view(groupId);
-    assertThat(view != null && view.role() == Role.LEADER && view.confirmed())
+    assertThat(view != null && view.leads())
         .as("broker %d knows the leader of group %d", asked.brokerId(), groupId)
         .isTrue();
   }

@@ -43,6 +43,16 @@ public record GroupView(
     long commitIndex,
     long highWatermark,
     long appliedIndex) {
+  /** Whether this replica is a confirmed leader, which may serve. */
+  public boolean leads() {
+    return role == Role.LEADER && confirmed;
+  }
+
+  /** Whether this replica is the leader of that term, confirmed or not yet. */
+  public boolean leadsIn(long term) {
+    return role == Role.LEADER && this.term == term;
+  }
+
   /** Whether {@link #config} can no longer be taken back. */
   public boolean isConfigCommitted() {
     return configIndex <= commitIndex;

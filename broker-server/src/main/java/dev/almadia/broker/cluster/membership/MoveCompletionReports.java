@@ -15,7 +15,6 @@ import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.SettleGroups;
 import dev.almadia.internal.v1.SettleReplicasRequest;
 import dev.almadia.internal.v1.SettledGroup;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.MemberTarget;
 import dev.almadia.raft.shard.GroupView;
 import java.util.ArrayList;
@@ -82,7 +81,7 @@ public final class MoveCompletionReports {
 
   private @Nullable SettledGroup reportOf(MetadataImage image, long raftGroupId) {
     GroupView view = context.raft().view(raftGroupId);
-    if (view == null || view.role() != Role.LEADER || !view.confirmed()) {
+    if (view == null || !view.leads()) {
       return null;
     }
     MemberTarget target = targetOf(image, raftGroupId);

@@ -25,7 +25,6 @@ import dev.almadia.internal.v1.KafkaTransactionResponse;
 import dev.almadia.internal.v1.TransactionCommit;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.internal.v1.TransactionalProducer;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +59,7 @@ final class DecidingCoordinators
   public void viewChanged(GroupView view, TransactionTable transactions) {
     long log = view.groupId();
     ReleaseCourier present = couriers.get(log);
-    boolean leads = view.role() == Role.LEADER && view.confirmed();
+    boolean leads = view.leads();
     if (present != null && (!leads || present.term() != view.term())) {
       closed(log);
       present = null;

@@ -217,8 +217,7 @@ public final class PartitionReader {
       long raftGroupId = local.raftGroupId();
       CompletableFuture<OpaqueFetchResponse> read =
           needsLeader || localFollower() == null
-              ? readLocal(
-                  raftGroupId, waitUntil, view -> view.role() == Role.LEADER && view.confirmed())
+              ? readLocal(raftGroupId, waitUntil, GroupView::leads)
               : readFollower(raftGroupId)
                   .exceptionallyCompose(
                       thrown -> {

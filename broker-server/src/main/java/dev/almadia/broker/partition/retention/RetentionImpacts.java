@@ -14,7 +14,6 @@ import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.MeasureRetentionRequest;
 import dev.almadia.internal.v1.MeasureRetentionResponse;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.PartitionImpact;
@@ -122,7 +121,7 @@ public final class RetentionImpacts {
     List<Long> raftGroups = request.getGroupIdsList();
     for (long raftGroupId : raftGroups) {
       GroupView view = context.raft().view(raftGroupId);
-      if (view == null || view.role() != Role.LEADER || !view.confirmed()) {
+      if (view == null || !view.leads()) {
         continue;
       }
       try {

@@ -12,7 +12,6 @@ import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReplicaSweep;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import io.micrometer.core.instrument.Counter;
@@ -126,7 +125,7 @@ public final class RetentionLoop {
       }
       PartitionOfTopic partition = image.partitionOf(view.groupId());
       LogTrims log = logOf(view);
-      if (partition == null || view.role() != Role.LEADER || !view.confirmed()) {
+      if (partition == null || !view.leads()) {
         log.forget();
         cooldowns.remove(view.groupId());
         continue;

@@ -13,7 +13,6 @@ import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.PrepareSegmentRequest;
 import dev.almadia.internal.v1.PrepareSegmentResponse;
 import dev.almadia.internal.v1.SegmentChange;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.QuorumMath;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
@@ -65,7 +64,7 @@ final class SegmentChanges {
   /** The view while the term lasts; throws NOT_FOUND afterwards. */
   GroupView view() {
     GroupView view = partition.view();
-    if (view == null || view.term() != term || view.role() != Role.LEADER) {
+    if (view == null || !view.leadsIn(term)) {
       throw outdated();
     }
     return view;

@@ -10,7 +10,6 @@ import dev.almadia.broker.partition.retention.GroupHolds;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReplicaSweep;
 import dev.almadia.internal.v1.SegmentReport;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.CompactPartitionResponse;
 import java.util.ArrayList;
@@ -137,7 +136,7 @@ public final class SegmentJobs {
       if (!partition.segments().list().isEmpty()) {
         listing.add(partition);
       }
-      if (view.role() == Role.LEADER && view.confirmed()) {
+      if (view.leads()) {
         LedPartition leading = of(view);
         SegmentReport progress = leading.turn(view, placed);
         latestMs = Math.max(latestMs, progress.getLateMs());

@@ -20,7 +20,6 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.SegmentFiles;
@@ -136,10 +135,7 @@ final class Uploads {
     TopicConfig config = config();
     GroupView view = partition.view();
     boolean leads =
-        view != null
-            && view.term() == term
-            && view.role() == Role.LEADER
-            && partition.segments().appliedTerm() == term;
+        view != null && view.leadsIn(term) && partition.segments().appliedTerm() == term;
     if (config == null
         || !leads
         || list().version() == 0

@@ -9,7 +9,6 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.internal.v1.Segment;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
@@ -167,7 +166,7 @@ public final class Convergence {
         return "there is no replica " + ReplicaId.show(replica);
       }
       views.add(view);
-      boolean leads = view.role() == Role.LEADER && view.confirmed();
+      boolean leads = view.leads();
       leader = leads && (leader == null || view.term() > leader.term()) ? view : leader;
     }
     if (leader == null) {

@@ -11,7 +11,6 @@ import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OperationRecord;
 import dev.almadia.internal.v1.SetBrokerState;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.RaftNode;
@@ -297,7 +296,7 @@ class FoundBugsTest {
   private static boolean leads(SimBroker broker, long groupId) {
     RunningBroker running = broker.running();
     GroupView view = running == null ? null : running.node().view(groupId);
-    return view != null && view.role() == Role.LEADER && view.confirmed();
+    return view != null && view.leads();
   }
 
   private int partitionLedBy(int broker) {
@@ -479,7 +478,7 @@ class FoundBugsTest {
         Objects.requireNonNull(cluster.broker(broker).running())
             .node()
             .view(MetadataImage.METADATA_GROUP);
-    return view != null && view.role() == Role.LEADER && view.confirmed();
+    return view != null && view.leads();
   }
 
   private void leadMetadata(int broker) {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.Murmur2;
-import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.simulation.cluster.BrokerLimits;
 import dev.almadia.simulation.cluster.ClusterOptions;
@@ -235,7 +234,7 @@ class FoundGroupBugsTest {
             () -> {
               for (SimBroker one : cluster.brokers()) {
                 GroupView view = Objects.requireNonNull(one.running()).node().view(groupId);
-                boolean leads = view != null && view.role() == Role.LEADER && view.confirmed();
+                boolean leads = view != null && view.leads();
                 if (leads && one.id() == broker) {
                   return true;
                 }

@@ -43,11 +43,7 @@ final class ElectionFaults {
     for (SimBroker broker : active.cluster().brokers()) {
       if (broker.id() != leader
           && broker.views().stream()
-              .anyMatch(
-                  view ->
-                      view.role() == Role.LEADER
-                          && view.confirmed()
-                          && led.contains(view.groupId()))) {
+              .anyMatch(view -> view.leads() && led.contains(view.groupId()))) {
         active.kill(broker.id());
         active.healNetwork();
         return;
