@@ -1,13 +1,18 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Names each test that the last `mvn verify` skipped, with its reason. Fails if a test gave none, or if there are no reports."""
+"""Reads the test reports of the last `mvn verify`. Prints where the time went, and names each skipped test with its reason.
 
+Fails if a skipped test gave no reason, or if there are no reports.
+"""
+
+import collections
 import pathlib
 import re
 import sys
 from xml.etree import ElementTree
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
+SLOWEST_CLASSES = 20
 
 
 def reason(skipped: ElementTree.Element) -> str:
@@ -17,9 +22,27 @@ def reason(skipped: ElementTree.Element) -> str:
     return re.sub(r"^(\S+Exception:? ?)?(Assumption failed: )?(assumption is not true)?", "", first)
 
 
+def print_times(suites: dict[pathlib.Path, ElementTree.Element]) -> None:
+    """Classes run beside each other, so a module takes less time than the sum of its classes."""
+    modules = collections.defaultdict(list)
+    classes = []
+    for report, suite in suites.items():
+        module, seconds = str(report.parents[2].relative_to(TOP)), float(suite.get("time", "0").replace(",", ""))
+        modules[module].append((seconds, len(suite.findall("testcase"))))
+        classes.append((seconds, module, suite.get("name", "").rpartition(".")[2]))
+    print(f"{'MODULE':20}{'TESTS':>7}  SECONDS OF ITS CLASSES")
+    for module, times in modules.items():
+        print(f"{module:20}{sum(tests for _, tests in times):7}  {sum(seconds for seconds, _ in times):7.0f}")
+    print(f"\nThe {SLOWEST_CLASSES} slowest classes, in seconds:")
+    for seconds, module, name in sorted(classes, reverse=True)[:SLOWEST_CLASSES]:
+        print(f"{seconds:7.0f}  {module:20}{name}")
+    print()
+
+
 def main() -> None:
-    cases = [case for report in sorted(TOP.glob("**/target/surefire-reports/TEST-*.xml"))
-             for case in ElementTree.parse(report).iter("testcase")]
+    suites = {report: ElementTree.parse(report).getroot() for report in sorted(TOP.glob("**/target/surefire-reports/TEST-*.xml"))}
+    print_times(suites)
+    cases = [case for suite in suites.values() for case in suite.iter("testcase")]
     skips = [(f"{case.get('classname', '').rpartition('.')[2]}.{case.get('name')}", reason(skipped))
              for case in cases for skipped in case.iter("skipped")]
     for name, why in skips:
