@@ -88,6 +88,21 @@ public record StoreOptions(
     return memtableTotalBytes / 2 / logs;
   }
 
+  public StoreOptions withLogs(int families) {
+    return new StoreOptions(
+        families,
+        memtableBytes,
+        memtableTotalBytes,
+        blockCacheBytes,
+        journalFileBytes,
+        blockBytes,
+        level0Files,
+        levelBaseBytes,
+        fileBytes,
+        openFilesMax,
+        markRounds);
+  }
+
   /** Returns a copy with another size of the memtables, and the sizes that follow from it. */
   public StoreOptions withMemtableBytes(long bytes) {
     return new StoreOptions(

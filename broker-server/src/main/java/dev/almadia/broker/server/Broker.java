@@ -205,6 +205,12 @@ public final class Broker {
   /** Starts a broker that shares its process, as in a demo or a test. */
   public static Broker start(BrokerConfig config, FatalHandler fatalHandler)
       throws StartupException {
+    return start(config, fatalHandler, StoreOptions.defaults().logs());
+  }
+
+  /** Starts a broker whose new directory gets this many log families. Tests start faster so. */
+  static Broker start(BrokerConfig config, FatalHandler fatalHandler, int logFamilies)
+      throws StartupException {
     BrokerTls tls = BrokerTls.open(config);
     DataDirectory directory = null;
     RepairingLogStore store;
@@ -212,7 +218,7 @@ public final class Broker {
     try {
       directory = DataDirectory.open(config.data(), config.brokerId());
       segments = SegmentDirectory.open(directory);
-      store = RepairingLogStore.open(directory, storeOptions(config));
+      store = RepairingLogStore.open(directory, storeOptions(config).withLogs(logFamilies));
     } catch (StoreException e) {
       boolean isSecured = directory != null && directory.securedRevision() > 0;
       if (directory != null) {

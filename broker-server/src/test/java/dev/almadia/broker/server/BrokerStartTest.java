@@ -26,6 +26,7 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -54,9 +55,13 @@ import org.junit.jupiter.api.io.TempDir;
 class BrokerStartTest {
   @TempDir Path folder;
 
+  private static TestCluster cluster(Path directory, int brokers) throws IOException {
+    return new TestCluster(directory, brokers).withAllLogFamilies();
+  }
+
   @Test
   void aPortInUseIsNamedWithItsSettingAndNothingIsLeftBehind() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 1);
+    try (TestCluster cluster = cluster(folder, 1);
         ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       for (String setting : List.of("listen", "internal-listen", "http-listen")) {
         Map<String, String> settings = cluster.settings(1);
@@ -75,7 +80,7 @@ class BrokerStartTest {
 
   @Test
   void aDirectoryInUseOrOfAnotherBrokerIsRefused() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
+    try (TestCluster cluster = cluster(folder, 1).startAll()) {
       assertThatThrownBy(() -> Broker.start(ConfigLoader.load(null, cluster.settings(1))))
           .isInstanceOf(StartupException.class)
           .hasMessageContaining("is in use by this process");
@@ -105,7 +110,7 @@ class BrokerStartTest {
 
   @Test
   void machinesSeeMetricsHealthAndTheSchema() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
+    try (TestCluster cluster = cluster(folder, 1).startAll()) {
       cluster.createTopic("seen", 1);
       var unused = BrokerClusterTest.produce(cluster.channel(1), "seen", 0, "x");
 
@@ -145,7 +150,7 @@ class BrokerStartTest {
 
   @Test
   void theAdviceForADamagedDirectoryDependsOnTheOthers() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
+    try (TestCluster cluster = cluster(folder, 3).startAll()) {
       cluster.createTopic("t", 1);
       cluster.stop(3);
       Files.delete(folder.resolve("broker-3/synced.mark"));
@@ -171,7 +176,7 @@ class BrokerStartTest {
 
   @Test
   void aBrokerThatWaitsForTheOthersIsReadyForNobody() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 3)) {
+    try (TestCluster cluster = cluster(folder, 3)) {
       cluster.start(1);
 
       assertThat(get(cluster, "/health/ready").statusCode()).isEqualTo(503);
@@ -204,7 +209,7 @@ class BrokerStartTest {
 
   @Test
   void machinesSeeWhatBecomesOfWritesWithNumbers() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
+    try (TestCluster cluster = cluster(folder, 1).startAll()) {
       cluster.createTopic("seen", 2);
       ProducerServiceGrpc.ProducerServiceBlockingStub stub =
           ProducerServiceGrpc.newBlockingStub(cluster.channel(1));
@@ -240,7 +245,7 @@ class BrokerStartTest {
 
   @Test
   void aBrokerIdInUseIsNotTakenOver() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
+    try (TestCluster cluster = cluster(folder, 3).startAll()) {
       cluster.createTopic("t", 1);
       Map<String, String> settings = cluster.settings(3);
       settings.put("data", folder.resolve("empty").toString());
@@ -265,8 +270,8 @@ class BrokerStartTest {
   @Test
   void aBrokerOfAnotherClusterIsNotLinked() throws Exception {
     Path otherFolder = folder.resolve("other");
-    try (TestCluster mine = new TestCluster(folder.resolve("mine"), 3).startAll();
-        TestCluster other = new TestCluster(otherFolder, 1).startAll()) {
+    try (TestCluster mine = cluster(folder.resolve("mine"), 3).startAll();
+        TestCluster other = cluster(otherFolder, 1).startAll()) {
       // Broker 1 of the other cluster is told that brokers 2 and 3 of this one are its peers.
       other.stop(1);
       mine.stop(1);
@@ -288,7 +293,7 @@ class BrokerStartTest {
 
   @Test
   void aPeerThatIsNoBrokerIsTriedAgainUntilItIsOne() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 2)) {
+    try (TestCluster cluster = cluster(folder, 2)) {
       ServerSocket stranger =
           new ServerSocket(cluster.internalPort(2), 10, InetAddress.getLoopbackAddress());
       Thread answering = new Thread(() -> answerLikeAWebServer(stranger));
@@ -336,8 +341,7 @@ class BrokerStartTest {
 
   @Test
   void reflectionCanBeTurnedOff() throws Exception {
-    try (TestCluster cluster =
-        new TestCluster(folder, 1).with("grpc-reflection", "off").startAll()) {
+    try (TestCluster cluster = cluster(folder, 1).with("grpc-reflection", "off").startAll()) {
       assertThatThrownBy(() -> services(cluster))
           .hasMessageContaining("has no method grpc.reflection");
       assertThat(BrokerClusterTest.topicNames(cluster.channel(1))).isEmpty();
@@ -374,7 +378,7 @@ class BrokerStartTest {
 
   @Test
   void aKafkaPortNeedsItsModule() throws Exception {
-    try (TestCluster cluster = new TestCluster(folder, 1).with("kafka-listen", "127.0.0.1:0")) {
+    try (TestCluster cluster = cluster(folder, 1).with("kafka-listen", "127.0.0.1:0")) {
       assertThatThrownBy(() -> cluster.start(1))
           .isInstanceOf(StartupException.class)
           .hasMessageContainingAll("setting kafka-listen", "lacks almadia-kafka");

@@ -13,6 +13,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.security.tls.TestCertificates;
 import dev.almadia.raft.shard.GroupView;
+import dev.almadia.storage.StoreOptions;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -32,6 +33,8 @@ import java.util.stream.Stream;
 
 /** Brokers in this process, on loopback, each with its own directory. */
 public final class TestCluster implements AutoCloseable {
+  /** A real broker has 64, and RocksDB takes time to create each. */
+  private static final int LOG_FAMILIES = 4;
 
   private final Path folder;
   private final Map<Integer, Integer> internalPorts = new TreeMap<>();
@@ -41,6 +44,7 @@ public final class TestCluster implements AutoCloseable {
   private final Map<Integer, Map<String, String>> moreOfOne = new TreeMap<>();
   private final List<ManagedChannel> allChannels = new CopyOnWriteArrayList<>();
   private TestCertificates certificates;
+  private int logFamilies = LOG_FAMILIES;
   final List<Throwable> fatal = new ArrayList<>();
 
   public TestCluster(Path folder, int count) throws IOException {
@@ -82,6 +86,12 @@ public final class TestCluster implements AutoCloseable {
    */
   public TestCluster secured() {
     certificates = new TestCertificates(folder);
+    return this;
+  }
+
+  /** New directories get as many log families as those of a real broker. */
+  public TestCluster withAllLogFamilies() {
+    logFamilies = StoreOptions.defaults().logs();
     return this;
   }
 
@@ -148,7 +158,8 @@ public final class TestCluster implements AutoCloseable {
               synchronized (fatal) {
                 fatal.add(cause);
               }
-            });
+            },
+            logFamilies);
     brokers.put(id, broker);
     return broker;
   }
