@@ -30,9 +30,14 @@ final class MutantCompiler {
    *
    * @throws IllegalStateException if the change no longer fits its source or does not compile
    */
-  synchronized Map<String, byte[]> compile(Mutant mutant) {
+  Map<String, byte[]> compile(Mutant mutant) {
+    return compile(List.of(mutant));
+  }
+
+  /** The same for mutants that change different files, in one run of the compiler. */
+  synchronized Map<String, byte[]> compile(List<Mutant> mutants) {
     Map<String, List<String>> sources = new LinkedHashMap<>();
-    for (SourceChange change : mutant.changes()) {
+    for (SourceChange change : mutants.stream().flatMap(one -> one.changes().stream()).toList()) {
       List<String> source =
           sources.containsKey(change.file())
               ? sources.get(change.file())
@@ -47,7 +52,7 @@ final class MutantCompiler {
         List.of("--release", "17", "-proc:none", "-cp", System.getProperty("java.class.path", ""));
     boolean compiled = compiler.getTask(null, outputs, problems, options, null, units).call();
     if (!compiled) {
-      throw new IllegalStateException(mutant.name() + " does not compile: " + errorsOf(problems));
+      throw new IllegalStateException(mutants + " does not compile: " + errorsOf(problems));
     }
     return outputs.classes();
   }
