@@ -37,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Calls every RPC with every role on an enforcing cluster. It has two brokers and each cell goes to
  * both, so once to the leader and once through another broker.
  */
+@Order(1)
 class RoleMatrixTest {
   private static final String BATCH = "batch {records {records {value: 'x'}}}";
   private static final Map<Character, String> ROLES =

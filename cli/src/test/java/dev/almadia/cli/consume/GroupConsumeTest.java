@@ -32,10 +32,12 @@ import java.util.stream.IntStream;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Consumer groups as users meet them: the command and the client against real brokers. */
+@Order(1)
 class GroupConsumeTest {
 
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();

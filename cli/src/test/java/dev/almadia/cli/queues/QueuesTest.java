@@ -38,6 +38,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The commands and the Java client on real brokers. Each test has a group and a topic of one name,
  * and all share a dead-letter topic.
  */
+@Order(1)
 class QueuesTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

@@ -34,10 +34,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real brokers whose object store is a directory. */
+@Order(1)
 class TieredTopicTest {
   private static final String TOPIC = "orders";
 

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a real store, killed anywhere in a round, leaves a state that the simulated disk can
  * leave too. Module storage tests crashes outside rounds.
  */
+@Order(1)
 class SameCrashTest {
   private static final int TRIES = 20;
 
