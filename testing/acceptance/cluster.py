@@ -50,17 +50,26 @@ def use_quick_compiler() -> None:
     os.environ.setdefault("ALMADIA_JVM_OPTS", QUICK_COMPILER)
 
 
+CLAIMED_PORTS: list[socket.socket] = []
+
+
 def free_ports(count):
-    """Below the ports that systems give to outgoing connections: one of those could else take that of a broker that is down."""
+    """Below the ports that systems give to outgoing connections: one of those could else take that of a broker that is down.
+
+    This process keeps the UDP port of the same number until it ends, so that a check beside it does not choose the port.
+    """
     sockets = []
     try:
         while len(sockets) < count:
-            s = socket.socket()
+            s, claim = socket.socket(), socket.socket(type=socket.SOCK_DGRAM)
             try:
-                s.bind(("127.0.0.1", random.randint(15_000, 31_999)))
+                claim.bind(("127.0.0.1", random.randint(15_000, 31_999)))
+                s.bind(claim.getsockname())
                 sockets.append(s)
+                CLAIMED_PORTS.append(claim)
             except OSError:
                 s.close()
+                claim.close()
         return [s.getsockname()[1] for s in sockets]
     finally:
         for s in sockets:
