@@ -112,7 +112,7 @@ final class SegmentChanges {
    * Whether this leader has made a segment for the next change. Only a change makes that file
    * garbage.
    */
-  boolean holdsUnlisted() {
+  boolean hasUnlistedFile() {
     String stamp = partition.segments().list().stamp(term);
     return partition.segments().shelf().names().stream().anyMatch(name -> name.startsWith(stamp));
   }

@@ -19,7 +19,6 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.Segment;
-import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.SegmentFiles;
@@ -197,18 +196,18 @@ final class Uploads {
     return !segment.getUploaded() || !segment.getSource().isEmpty();
   }
 
-  /** The change that marks the finished uploads; null if there are none. */
-  SegmentChange.@Nullable Builder mark() {
+  /** The end of the finished uploads that the list does not show yet; 0 if there are none. */
+  long unmarkedEnd() {
     if (stored.isEmpty()) {
-      return null;
+      return 0;
     }
     List<Segment> unmarked = list().segments().stream().filter(Uploads::isUnmarked).toList();
     stored.retainAll(unmarked.stream().map(Segment::getName).collect(Collectors.toSet()));
     return unmarked.stream()
         .takeWhile(segment -> stored.contains(segment.getName()))
-        .reduce((earlier, later) -> later)
-        .map(last -> SegmentChange.newBuilder().setUploadedBefore(last.getEndOffset()))
-        .orElse(null);
+        .mapToLong(Segment::getEndOffset)
+        .max()
+        .orElse(0);
   }
 
   /**

@@ -3,50 +3,45 @@ package dev.almadia.broker.partition.core.segment;
 
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
+import dev.almadia.broker.partition.core.retention.RetentionLimits.LogEnd;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a partition without compaction rolls. That writes its records a second time, so it
  * rolls only full segments that are some minutes old, and only if the topic keeps them much longer.
- * One thread.
+ *
+ * @param seen where the log ended when it was last seen with a full segment; null before that
+ * @param oldEnough the records up to this end may be rolled; null if none are known to be
  */
-public final class PlainRolls {
-  private final SegmentLimits limits;
-
-  /** Where the log ended when it was last seen with a full segment; null before that. */
-  private RetentionLimits.@Nullable LogEnd seen;
-
-  /** The records up to this end are old enough; null if none are known to be. */
-  private RetentionLimits.@Nullable LogEnd ripe;
-
-  public PlainRolls(SegmentLimits limits) {
-    this.limits = limits;
-  }
+public record PlainRolls(@Nullable LogEnd seen, @Nullable LogEnd oldEnough) {
+  static final PlainRolls INITIAL = new PlainRolls(null, null);
 
   /**
-   * The offset up to which a roll is due; 0 if none is.
+   * What is known after another look at the log.
    *
    * @param first the first batch that is in no segment
    * @param end the end of the log now, by a monotonic clock
    */
-  public long dueBefore(LoggedBatch first, RetentionLimits.LogEnd end, RetentionLimits retention) {
-    if (seen == null && isFull(first, end)) {
-      seen = end;
-    }
-    if (seen != null && end.nowMs() - seen.nowMs() >= limits.plainAgeMs()) {
-      ripe = isKeptLong(seen, end, retention) ? seen : null;
-      seen = end;
-    }
-    return ripe != null && isFull(first, ripe) ? ripe.offset() : 0;
+  PlainRolls observe(
+      LoggedBatch first, LogEnd end, RetentionLimits retention, SegmentLimits limits) {
+    LogEnd since = seen == null && isFull(first, end, limits) ? end : seen;
+    return since != null && end.nowMs() - since.nowMs() >= limits.plainAgeMs()
+        ? new PlainRolls(end, isKeptLong(since, end, retention, limits) ? since : null)
+        : new PlainRolls(since, oldEnough);
   }
 
-  private boolean isFull(LoggedBatch first, RetentionLimits.LogEnd end) {
+  /** The offset up to which a roll is due; 0 if none is. */
+  long dueBefore(LoggedBatch first, SegmentLimits limits) {
+    return oldEnough != null && isFull(first, oldEnough, limits) ? oldEnough.offset() : 0;
+  }
+
+  private static boolean isFull(LoggedBatch first, LogEnd end, SegmentLimits limits) {
     return limits.isFull(end.bytes() - first.startBytes(), end.offset() - first.firstOffset());
   }
 
   /** Whether a record outlives the wait and the time after it, if the writes go on at this rate. */
-  private boolean isKeptLong(
-      RetentionLimits.LogEnd from, RetentionLimits.LogEnd to, RetentionLimits retention) {
+  private static boolean isKeptLong(
+      LogEnd from, LogEnd to, RetentionLimits retention, SegmentLimits limits) {
     long lifeMs = limits.plainAgeMs() + limits.plainKeptMs();
     double times = (double) lifeMs / Math.max(1, to.nowMs() - from.nowMs());
     return retention.timeMs() >= lifeMs

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Segments: their file format, their replicated list, and the rules of compaction. */
+/** Segments: their file format, their replicated list, and the choice of the next job. */
 @NullMarked
 package dev.almadia.broker.partition.core.segment;
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.v1.TopicConfig;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class PlainRollsTest {
@@ -16,19 +15,16 @@ class PlainRollsTest {
 
   /** The first minute at which a roll is due; -1 if none is in the first hour. */
   private static long firstRoll(long bytesPerMinute, TopicConfig.Builder config) {
-    PlainRolls rolls = new PlainRolls(SegmentLimits.DEFAULT);
+    PlainRolls rolls = PlainRolls.INITIAL;
     RetentionLimits retention = RetentionLimits.of(config.build());
-    return LongStream.rangeClosed(1, 60)
-        .filter(
-            minute ->
-                rolls.dueBefore(
-                        FIRST,
-                        new RetentionLimits.LogEnd(
-                            minute, minute * bytesPerMinute, minute * MINUTE_MS),
-                        retention)
-                    > 0)
-        .findFirst()
-        .orElse(-1);
+    for (long minute = 1; minute <= 60; minute++) {
+      var end = new RetentionLimits.LogEnd(minute, minute * bytesPerMinute, minute * MINUTE_MS);
+      rolls = rolls.observe(FIRST, end, retention, SegmentLimits.DEFAULT);
+      if (rolls.dueBefore(FIRST, SegmentLimits.DEFAULT) > 0) {
+        return minute;
+      }
+    }
+    return -1;
   }
 
   private static TopicConfig.Builder forever() {

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentChange;
+import java.util.List;
+
+/** What a leader does next for the segments of a partition. {@link SegmentPlanner} chooses it. */
+public sealed interface Job {
+  /** Lists the next segments of the partition that this one is restored from. */
+  record Adopt() implements Job {}
+
+  /** Commits an empty change, which makes the file of a failed job garbage on all replicas. */
+  record GiveUpFile() implements Job {}
+
+  /** Notes in the list that the object store has the segments before an offset. */
+  record MarkUploads(long uploadedBefore) implements Job {}
+
+  /**
+   * Makes a segment of the oldest records in the log. It ends at the last stable offset, or earlier
+   * if the segment is full.
+   *
+   * @param endOffsetMax it ends there at the latest
+   * @param oldMs or where its records become younger than this, so that the old ones can be
+   *     compacted
+   * @param stableEnd the last stable offset when the roll was chosen
+   * @param queueBytes the size of the queue entries that the log had then
+   */
+  record Roll(long endOffsetMax, long oldMs, boolean indexesKeys, long stableEnd, long queueBytes)
+      implements Job {
+    /**
+     * The change that lists the rolled segment. Queue entries may lie anywhere up to the stable
+     * end. So they count as passed only if the segment reaches it, and else cause another roll.
+     *
+     * @param endBytes the bytes of all batches before the segment's end
+     */
+    public SegmentChange.Builder change(Segment segment, long endBytes) {
+      return SegmentChange.newBuilder()
+          .setSegment(segment)
+          .setEndBytes(endBytes)
+          .setQueueBytes(segment.getEndOffset() >= stableEnd ? queueBytes : 0);
+    }
+  }
+
+  /** Adds a key index to a segment that was rolled without compaction. It removes no record. */
+  record IndexKeys(Segment segment) implements Job {}
+
+  /** Runs the first step of a pass. */
+  record StartPass(PassPlan plan) implements Job {}
+
+  /** Runs the next step of the pass that has started. */
+  record ContinuePass() implements Job {}
+
+  /** Makes one segment of small neighbours. It removes no record. */
+  record Merge(List<Segment> segments, boolean indexesKeys) implements Job {}
+
+  /** Answers a request for compaction at once, because no segment may be compacted yet. */
+  record AnswerRequest() implements Job {}
+
+  /** Refuses the requests for compaction, because the topic is not compacted. */
+  record RefuseRequest() implements Job {}
+
+  /** No job is due, or a pass waits for its turn. */
+  record Nothing() implements Job {}
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import dev.almadia.raft.core.Invariant;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * What {@link SegmentPlanner} remembers about a partition. Each term starts with {@link #INITIAL}.
+ * The leader reports what happens between two plans through the methods named {@code after...}.
+ *
+ * <p>A request for compaction first <i>waits</i> until its records are in segments. A thorough pass
+ * then <i>serves</i> it, and it is answered when that pass ends. A later request waits meanwhile.
+ *
+ * @param hasFailed whether the last job has failed
+ * @param hasJustRolled whether the last job of compaction was a roll
+ * @param waitingEnd the offset up to which the waiting request wants compaction, or {@link #NONE}
+ * @param servedEnd the same for the request that is served
+ * @param dueSinceNanos since when compaction has had something to do, or {@link #NONE}
+ * @param unmerged the last list of a tiered topic in which nothing was worth a merge
+ */
+public record PlannerState(
+    boolean hasFailed,
+    boolean hasJustRolled,
+    PassStage pass,
+    long waitingEnd,
+    long servedEnd,
+    long dueSinceNanos,
+    SegmentList unmerged,
+    PlainRolls plainRolls) {
+  static final long NONE = Long.MIN_VALUE;
+
+  public static final PlannerState INITIAL =
+      new PlannerState(
+          false, false, PassStage.IDLE, NONE, NONE, NONE, SegmentList.EMPTY, PlainRolls.INITIAL);
+
+  /**
+   * A broker runs one pass at a time, which bounds its memory. So a pass goes through these stages
+   * in order. It returns to IDLE when it ends, when it is no longer due, or when any job fails.
+   */
+  public enum PassStage {
+    IDLE,
+    AWAITS_TURN,
+    HAS_TURN,
+    RUNNING
+  }
+
+  public boolean isRequestWaiting() {
+    return waitingEnd != NONE;
+  }
+
+  public boolean isRequestServed() {
+    return servedEnd != NONE;
+  }
+
+  /** Whether this partition has the broker's turn for a pass. */
+  public boolean hasPassTurn() {
+    return pass == PassStage.HAS_TURN || pass == PassStage.RUNNING;
+  }
+
+  /** Whether the planner must be asked again, even if the partition sleeps. */
+  public boolean hasWork() {
+    return hasFailed || dueSinceNanos != NONE || isRequestWaiting() || isRequestServed();
+  }
+
+  /** For how long compaction has had something to do. */
+  public long lateMs(long nowNanos) {
+    return dueSinceNanos == NONE ? 0 : TimeUnit.NANOSECONDS.toMillis(nowNanos - dueSinceNanos);
+  }
+
+  /** Someone wants the records before an offset compacted. It joins a request that waits. */
+  public PlannerState afterRequest(long endOffset) {
+    return with(next -> next.waitingEnd = endOffset);
+  }
+
+  /** The request that was served has its answer. */
+  public PlannerState afterAnswer() {
+    return with(next -> next.servedEnd = NONE);
+  }
+
+  /** All requests were refused. */
+  public PlannerState afterRefusal() {
+    return afterAnswer().with(next -> next.waitingEnd = NONE);
+  }
+
+  /** The broker has given this partition the turn for a pass. */
+  public PlannerState afterTurnGranted() {
+    Invariant.check(pass == PassStage.AWAITS_TURN, "a pass got a turn that it did not wait for");
+    return with(next -> next.pass = PassStage.HAS_TURN);
+  }
+
+  /** The pass has added its mark, or the partition is no longer compacted by this leader. */
+  public PlannerState afterPass() {
+    return with(
+        next -> {
+          next.pass = PassStage.IDLE;
+          next.dueSinceNanos = NONE;
+        });
+  }
+
+  public PlannerState afterSuccess() {
+    return with(next -> next.hasFailed = false);
+  }
+
+  /** A job has failed. That ends the pass, and the request that it served waits again. */
+  public PlannerState afterFailure() {
+    return with(
+        next -> {
+          next.hasFailed = true;
+          next.pass = PassStage.IDLE;
+          next.waitingEnd = isRequestWaiting() ? waitingEnd : servedEnd;
+          next.servedEnd = NONE;
+        });
+  }
+
+  /** A copy with some fields changed. */
+  PlannerState with(Consumer<Builder> change) {
+    Builder next = new Builder();
+    change.accept(next);
+    return next.build();
+  }
+
+  /** Starts with the values of the state that made it. */
+  final class Builder {
+    boolean hasFailed = hasFailed();
+    boolean hasJustRolled = hasJustRolled();
+    PassStage pass = pass();
+    long waitingEnd = waitingEnd();
+    long servedEnd = servedEnd();
+    long dueSinceNanos = dueSinceNanos();
+    SegmentList unmerged = unmerged();
+    PlainRolls plainRolls = plainRolls();
+
+    private PlannerState build() {
+      return new PlannerState(
+          hasFailed,
+          hasJustRolled,
+          pass,
+          waitingEnd,
+          servedEnd,
+          dueSinceNanos,
+          unmerged,
+          plainRolls);
+    }
+  }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.retention.RetentionHold;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a leader knows about a partition when it asks {@link SegmentPlanner} for a job. A fact comes
+ * as a supplier if it is costly or can fail, and the planner gets it only when it needs it.
+ *
+ * @param hasUnlistedFile whether the disk has a segment that this leader made for the next change
+ * @param log throws if the leader's term has ended
+ */
+public record SegmentFacts(
+    TopicImage topic,
+    SegmentList list,
+    BooleanSupplier hasUnlistedFile,
+    Store store,
+    Broker broker,
+    Supplier<Log> log) {
+  /**
+   * The partition in the object store.
+   *
+   * @param isRestoring whether the list still lacks segments of its backup
+   * @param unmarkedEnd the end of the uploads that the list does not show yet; 0 for none
+   * @param isFailing whether a request for this partition has failed and not succeeded since
+   */
+  public record Store(boolean isRestoring, long unmarkedEnd, boolean isFailing) {}
+
+  /**
+   * The leader's broker.
+   *
+   * @param wallMs the cluster's time
+   * @param agingMs for an age, a time that has certainly been reached
+   * @param nowNanos the monotonic clock
+   * @param roomBytes the free bytes of the disk beyond its reserve; negative if it is low
+   * @param journalLoad what writers append, as a multiple of the rate of the segments
+   */
+  public record Broker(
+      long wallMs, LongUnaryOperator agingMs, long nowNanos, long roomBytes, double journalLoad) {}
+
+  /**
+   * The partition's Raft log.
+   *
+   * @param unrolledOffset the first offset that is kept and in no segment
+   * @param stableEnd the last stable offset
+   * @param loggedBytes the bytes of all batches since the partition's beginning
+   * @param queueBytes the size of the queue entries that no roll has passed
+   * @param hold the records that a consumer group has yet to commit; only for a compacted topic
+   * @param hasTooManyKeys whether its keys do not fit into the memory for look-ups
+   * @param needsCut whether it has many aborted transactions or queue entries, which only a roll
+   *     removes. The answer is more exact after the first batch was read.
+   * @param firstUnrolled reads the batch at the unrolled offset; null if it is not on the disk yet
+   */
+  public record Log(
+      long unrolledOffset,
+      long stableEnd,
+      long highWatermark,
+      long loggedBytes,
+      long queueBytes,
+      RetentionHold hold,
+      boolean hasTooManyKeys,
+      BooleanSupplier needsCut,
+      Supplier<@Nullable LoggedBatch> firstUnrolled) {
+    /** The batch with which a roll would begin; null if there is none before the stable end. */
+    @Nullable LoggedBatch firstRollable() {
+      return unrolledOffset < stableEnd ? firstUnrolled.get() : null;
+    }
+  }
+}

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import com.google.common.collect.Lists;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.retention.RetentionLimits;
+import dev.almadia.broker.partition.core.segment.CompactionRules.Moment;
+import dev.almadia.broker.partition.core.segment.PlannerState.PassStage;
+import dev.almadia.broker.partition.core.segment.SegmentFacts.Log;
+import dev.almadia.internal.v1.Segment;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the next job for the segments of a partition. It gets facts and its last state, and
+ * returns a job and its next state. Any thread.
+ *
+ * <p>A leader runs one job at a time, because a new file can be listed only in the version of the
+ * list for which it was made. The first job in this order that is due wins:
+ *
+ * <ol>
+ *   <li><b>Adopt.</b> The partition serves nothing until its restore ends, and every other job
+ *       needs the whole list.
+ *   <li><b>Give up an unlisted file.</b> A failed job may have left one, and only a change of the
+ *       list makes it garbage. No other change may ever be due, as when a trim has overtaken a
+ *       roll. Or the next job may fail again, and leave one more file each time.
+ *   <li><b>Mark uploads.</b> It costs one entry. Manifests, the freeing of disks and the passes of
+ *       a tiered topic all wait for it.
+ *   <li><b>Roll.</b> The log is cut, uploaded and compacted only as far as it is rolled. A busy
+ *       partition always has a roll due, so a roll lets job 5 or 6 go first if the last job was a
+ *       roll too. Then neither starves the other.
+ *   <li><b>Index keys,</b> newest segment first, as a look-up reads them. A pass needs the key
+ *       index of every segment.
+ *   <li><b>Start or continue a pass.</b> It starts when the broker gives it the turn, and the
+ *       partition may roll while it waits. A pass that was requested also waits until the requested
+ *       records are rolled and, on a tiered topic, uploaded.
+ *   <li><b>Merge.</b> It only shortens the list. It waits while a pass is due, because the pass
+ *       could write the same segments again.
+ * </ol>
+ *
+ * <p>Only compacted topics have jobs 5 and 6, and only compacted or tiered topics merge. {@link
+ * CompactionRules}, {@link TieringRules} and {@link PlainRolls} say when a job is due. A pass is
+ * the only job that removes records.
+ */
+public final class SegmentPlanner {
+  /** Retention drops whole segments, so a merged one spans at most this part of its time. */
+  private static final int SPANS_PER_RETENTION = 8;
+
+  private static final long NO_LIMIT = Long.MAX_VALUE;
+
+  /** A job, and the state from its start on. */
+  public record Plan(Job job, PlannerState state) {}
+
+  private final SegmentLimits limits;
+
+  public SegmentPlanner(SegmentLimits limits) {
+    this.limits = limits;
+  }
+
+  /** Chooses a job. No other job of the partition may be running. */
+  public Plan next(SegmentFacts facts, PlannerState state) {
+    if (facts.store().isRestoring()) {
+      return new Plan(new Job.Adopt(), state);
+    }
+    if (state.hasFailed() && facts.hasUnlistedFile().getAsBoolean()) {
+      return new Plan(new Job.GiveUpFile(), state);
+    }
+    if (facts.store().unmarkedEnd() > 0) {
+      return new Plan(new Job.MarkUploads(facts.store().unmarkedEnd()), state);
+    }
+    if (TopicCompaction.isOn(facts.topic().config())) {
+      return withDueTime(nextCompacted(facts, facts.log().get(), state), facts);
+    }
+    // Compaction may have been switched off during a pass.
+    PlannerState withoutPass = state.afterPass();
+    if (state.isRequestWaiting() || state.isRequestServed()) {
+      return new Plan(new Job.RefuseRequest(), withoutPass);
+    }
+    return isTiered(facts)
+        ? nextTiered(facts, facts.log().get(), withoutPass)
+        : nextPlain(facts, facts.log().get(), withoutPass);
+  }
+
+  private Plan nextCompacted(SegmentFacts facts, Log log, PlannerState before) {
+    CompactionRules rules = CompactionRules.of(facts.topic(), limits);
+    Moment now = momentOf(facts, log);
+    Segment unindexed = newestUnindexed(facts.list());
+    boolean isRequestReady = isRequestReady(facts, log, before);
+    // Only uploaded records supersede, so that every manifest is a correct table.
+    PassPlan duePass =
+        before.pass() == PassStage.RUNNING || unindexed != null
+            ? null
+            : rules.pass(
+                isTiered(facts) ? facts.list().uploadedPart() : facts.list(), now, isRequestReady);
+    PassStage stage = nextStage(before.pass(), duePass != null);
+    PlannerState state =
+        before.with(
+            next -> {
+              next.pass = stage;
+              next.hasJustRolled = false;
+            });
+
+    boolean rollYields = before.hasJustRolled() && (unindexed != null || state.hasPassTurn());
+    if (!rollYields && isCompactedRollDue(facts, log, state, rules)) {
+      return new Plan(
+          roll(log, NO_LIMIT, rules.oldMs(now), true),
+          state.with(next -> next.hasJustRolled = true));
+    }
+    if (unindexed != null) {
+      return new Plan(new Job.IndexKeys(unindexed), state);
+    }
+    if (stage == PassStage.RUNNING) {
+      return new Plan(new Job.ContinuePass(), state);
+    }
+    if (stage == PassStage.AWAITS_TURN) {
+      return new Plan(new Job.Nothing(), state);
+    }
+    if (duePass != null) {
+      PlannerState running = state.with(next -> next.pass = PassStage.RUNNING);
+      return new Plan(new Job.StartPass(duePass), isRequestReady ? serving(running) : running);
+    }
+    if (isRequestReady) {
+      return new Plan(new Job.AnswerRequest(), serving(state));
+    }
+    List<Segment> small = rules.merge(facts.list());
+    return new Plan(small.isEmpty() ? new Job.Nothing() : new Job.Merge(small, true), state);
+  }
+
+  private static PassStage nextStage(PassStage stage, boolean isPassDue) {
+    return switch (stage) {
+      case IDLE, AWAITS_TURN -> isPassDue ? PassStage.AWAITS_TURN : PassStage.IDLE;
+      case HAS_TURN -> isPassDue ? PassStage.HAS_TURN : PassStage.IDLE;
+      case RUNNING -> PassStage.RUNNING;
+    };
+  }
+
+  private static boolean isCompactedRollDue(
+      SegmentFacts facts, Log log, PlannerState state, CompactionRules rules) {
+    // A full list gets room from the merges, so a roll must not fail in front of them.
+    LoggedBatch first =
+        facts.list().segments().size() < SegmentList.SEGMENTS_MAX ? log.firstRollable() : null;
+    return first != null
+        && ((state.isRequestWaiting() && log.unrolledOffset() < state.waitingEnd())
+            || log.hasTooManyKeys()
+            || log.needsCut().getAsBoolean()
+            || (isTiered(facts) && isUploadDue(facts, first))
+            || rules.isRollDue(facts.list(), first, momentOf(facts, log)));
+  }
+
+  /** Whether a request waits, and a pass could now see all its records. */
+  private static boolean isRequestReady(SegmentFacts facts, Log log, PlannerState state) {
+    if (!state.isRequestWaiting() || log.unrolledOffset() < state.waitingEnd()) {
+      return false;
+    }
+    SegmentList list = facts.list();
+    return !isTiered(facts)
+        || list.isEmpty()
+        || TieringRules.restoredEnd(list) >= Math.min(state.waitingEnd(), list.endOffset());
+  }
+
+  private static PlannerState serving(PlannerState state) {
+    return state.with(
+        next -> {
+          next.servedEnd = state.waitingEnd();
+          next.waitingEnd = PlannerState.NONE;
+        });
+  }
+
+  /** Compaction is late from its first job until it has nothing to do, or a pass ends. */
+  private static Plan withDueTime(Plan plan, SegmentFacts facts) {
+    PlannerState state = plan.state();
+    boolean isDue = !(plan.job() instanceof Job.Nothing) || state.pass() != PassStage.IDLE;
+    long sinceNanos =
+        state.dueSinceNanos() == PlannerState.NONE
+            ? facts.broker().nowNanos()
+            : state.dueSinceNanos();
+    return new Plan(
+        plan.job(),
+        state.with(next -> next.dueSinceNanos = isDue ? sinceNanos : PlannerState.NONE));
+  }
+
+  private static @Nullable Segment newestUnindexed(SegmentList list) {
+    return Lists.reverse(list.segments()).stream()
+        .filter(segment -> !segment.hasKeys())
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static Moment momentOf(SegmentFacts facts, Log log) {
+    return new Moment(
+        facts.broker().wallMs(),
+        facts.broker().agingMs(),
+        log.hold(),
+        new RetentionLimits.LogEnd(log.highWatermark(), log.loggedBytes(), 0),
+        facts.broker().roomBytes() < 0);
+  }
+
+  /**
+   * A tiered topic with few records rolls small segments, which would fill its list within two
+   * years. So the uploaded ones are merged.
+   */
+  private Plan nextTiered(SegmentFacts facts, Log log, PlannerState state) {
+    LoggedBatch first = log.firstRollable();
+    if (first != null
+        && (log.needsCut().getAsBoolean()
+            || isUploadDue(facts, first)
+            || limits.isFull(
+                log.loggedBytes() - first.startBytes(),
+                log.highWatermark() - first.firstOffset()))) {
+      return new Plan(roll(log, NO_LIMIT, NO_LIMIT, false), state);
+    }
+    SegmentList list = facts.list();
+    if (list.equals(state.unmerged())
+        || facts.store().isFailing()
+        || facts.broker().roomBytes() < 2 * limits.bytes()) {
+      return new Plan(new Job.Nothing(), state);
+    }
+    long spanMs = RetentionLimits.of(facts.topic().config()).timeMs() / SPANS_PER_RETENTION;
+    List<Segment> small = CompactionRules.merge(list, list.uploadedCount(), limits, spanMs);
+    return small.isEmpty()
+        ? new Plan(new Job.Nothing(), state.with(next -> next.unmerged = list))
+        : new Plan(new Job.Merge(small, false), state);
+  }
+
+  /** Unless its log needs a cut, a plain topic rolls only when the broker has time and room. */
+  private Plan nextPlain(SegmentFacts facts, Log log, PlannerState before) {
+    if (log.needsCut().getAsBoolean() && log.firstRollable() != null) {
+      return new Plan(roll(log, NO_LIMIT, NO_LIMIT, false), before);
+    }
+    // This spares the read for a partition that has never had a segment's worth of records.
+    boolean mayBeFull = limits.isFull(log.loggedBytes(), log.highWatermark());
+    LoggedBatch first = mayBeFull ? log.firstRollable() : null;
+    if (first == null) {
+      return new Plan(new Job.Nothing(), before);
+    }
+    long nowMs = TimeUnit.NANOSECONDS.toMillis(facts.broker().nowNanos());
+    var end = new RetentionLimits.LogEnd(log.highWatermark(), log.loggedBytes(), nowMs);
+    PlainRolls rolls =
+        before.plainRolls().observe(first, end, RetentionLimits.of(facts.topic().config()), limits);
+    long endOffset = rolls.dueBefore(first, limits);
+    boolean mayRoll =
+        facts.broker().journalLoad() <= 1 && facts.broker().roomBytes() > 2 * limits.bytes();
+    return new Plan(
+        endOffset > 0 && mayRoll ? roll(log, endOffset, NO_LIMIT, false) : new Job.Nothing(),
+        before.with(next -> next.plainRolls = rolls));
+  }
+
+  private static Job roll(Log log, long endOffsetMax, long oldMs, boolean indexesKeys) {
+    return new Job.Roll(endOffsetMax, oldMs, indexesKeys, log.stableEnd(), log.queueBytes());
+  }
+
+  private static boolean isTiered(SegmentFacts facts) {
+    return TopicTiering.isOn(facts.topic().config());
+  }
+
+  private static boolean isUploadDue(SegmentFacts facts, LoggedBatch first) {
+    return TieringRules.isRollDue(facts.topic().config(), first, facts.broker().wallMs());
+  }
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.segment;
+
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.segment.Job;
+import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.TieringRules;
+import dev.almadia.broker.partition.log.LogTrims;
+import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.tier.Backups;
+import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentChange;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.v1.CompactPartitionResponse;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.RestoreSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Has the steps of each {@link Job} that changes a partition's list, in one term of its leader.
+ * Thread of the segments only.
+ */
+final class JobRunner {
+  private final SegmentJobs jobs;
+  private final SegmentWork work;
+  private final Partition partition;
+  private final long term;
+  private final SegmentChanges changes;
+
+  /** The pass that has started; null if there is none. */
+  private @Nullable CompactionPass pass;
+
+  JobRunner(SegmentJobs jobs, Partition partition, long term, SegmentChanges changes) {
+    this.jobs = jobs;
+    this.work = jobs.work;
+    this.partition = partition;
+    this.term = term;
+    this.changes = changes;
+  }
+
+  /** Starts a job. A failure is thrown, or comes with the future. */
+  CompletableFuture<Ok> start(Job job, PartitionOfTopic placed) {
+    if (job instanceof Job.Adopt) {
+      return adopt(placed);
+    } else if (job instanceof Job.GiveUpFile) {
+      return commit(SegmentChange.newBuilder());
+    } else if (job instanceof Job.MarkUploads mark) {
+      return commit(SegmentChange.newBuilder().setUploadedBefore(mark.uploadedBefore()));
+    } else if (job instanceof Job.Roll roll) {
+      return roll(roll);
+    } else if (job instanceof Job.IndexKeys index) {
+      return rewrite(List.of(index.segment()), true);
+    } else if (job instanceof Job.StartPass start) {
+      long revision = placed.topic().revision();
+      pass =
+          new CompactionPass(
+              jobs, changes, partition, start.plan(), () -> topicRevision() == revision);
+      return pass.next();
+    } else if (job instanceof Job.ContinuePass) {
+      return Objects.requireNonNull(pass).next();
+    } else if (job instanceof Job.Merge merge) {
+      return rewrite(merge.segments(), merge.indexesKeys());
+    }
+    throw new IllegalArgumentException(job + " does not change the list");
+  }
+
+  /** What the pass has removed; null until it has ended. */
+  CompactPartitionResponse.@Nullable Builder passResult() {
+    return pass != null && pass.isOver() ? pass.result() : null;
+  }
+
+  /** Frees the memory of the pass, whether or not it has ended. */
+  void dropPass() {
+    pass = null;
+  }
+
+  /** Reads the first batch that is in no segment; null if it is not on the disk yet. */
+  @Nullable LoggedBatch firstUnrolled(GroupView view) {
+    return readLog(() -> partition.trims().firstUnrolled(view));
+  }
+
+  private CompletableFuture<Ok> adopt(PartitionOfTopic placed) {
+    RestoreSource source = placed.topic().config().getRestoredFrom();
+    SegmentList list = partition.segments().list();
+    return work.here(
+            work.bucket.call(
+                Lane.UPKEEP,
+                store ->
+                    Backups.manifest(
+                        store,
+                        new ObjectKeys(source.getClusterId()),
+                        source.getGroupIds(placed.partition().partition()),
+                        list.state().getRestore().getManifest())))
+        .thenCompose(
+            manifest -> {
+              if (partition.segments().list().version() != list.version()) {
+                throw SegmentChanges.outdated();
+              }
+              return commit(TieringRules.adoption(list, term, manifest, work.limits.adoptedMax()));
+            });
+  }
+
+  private CompletableFuture<Ok> roll(Job.Roll roll) {
+    if (partition.segments().list().segments().size() >= SegmentList.SEGMENTS_MAX) {
+      throw new BrokerException(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_PARTITION_LIMIT,
+              "The partition has "
+                  + SegmentList.SEGMENTS_MAX
+                  + " segments; newer records stay in its log"));
+    }
+    return jobs.writes
+        .run(
+            () -> {
+              SegmentBuilds.Range range = rangeOf(roll);
+              return jobs.builds.roll(partition, changes.newName(), range, roll.indexesKeys());
+            })
+        .thenCompose(
+            segment -> {
+              long endBytes = readLog(() -> partition.trims().bytesBefore(segment.getEndOffset()));
+              return changes.commit(roll.change(segment, endBytes), true, () -> true);
+            });
+  }
+
+  /** The log may have grown, or was trimmed, while the roll waited for other partitions. */
+  private SegmentBuilds.Range rangeOf(Job.Roll roll) {
+    GroupView view = changes.view();
+    long firstOffset = LogTrims.unrolledOffset(view, partition.segments().list());
+    long endOffsetMax = Math.min(roll.endOffsetMax(), partition.stableEnd(view));
+    long endOffset = Math.min(endOffsetMax, readLog(() -> partition.trims().log(view)).endOffset());
+    if (endOffset <= firstOffset) {
+      throw SegmentChanges.outdated();
+    }
+    // The rewrite that follows needs room too.
+    long bytesMax = roll.indexesKeys() ? work.room(true) / 4 : Long.MAX_VALUE;
+    return new SegmentBuilds.Range(firstOffset, endOffset, bytesMax, roll.oldMs());
+  }
+
+  /** Replaces adjacent segments by one, and removes no record. */
+  private CompletableFuture<Ok> rewrite(List<Segment> segments, boolean indexesKeys) {
+    return jobs.writes
+        .run(
+            () ->
+                indexesKeys
+                    ? jobs.builds.rewrite(partition, changes.newName(), segments, offset -> true, 0)
+                    : jobs.builds.join(partition, changes.newName(), segments))
+        .thenCompose(segment -> commit(SegmentChange.newBuilder().setSegment(segment)));
+  }
+
+  private CompletableFuture<Ok> commit(SegmentChange.Builder change) {
+    return changes.commit(change, false, () -> true);
+  }
+
+  private long topicRevision() {
+    PartitionOfTopic placed = work.broker.image().partitionOf(partition.raftGroupId());
+    return placed == null ? 0 : placed.topic().revision();
+  }
+
+  /** Reports a failed read of the log, so that a damaged replica gets replaced. */
+  private <T extends @Nullable Object> T readLog(Supplier<T> read) {
+    try {
+      return read.get();
+    } catch (StoreException e) {
+      work.broker.raft().report(partition.raftGroupId(), e);
+      throw e;
+    }
+  }
+}
