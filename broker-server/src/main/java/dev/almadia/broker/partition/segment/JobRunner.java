@@ -93,7 +93,7 @@ final class JobRunner {
   private CompletableFuture<Ok> adopt(PartitionOfTopic placed) {
     RestoreSource source = placed.topic().config().getRestoredFrom();
     SegmentList list = partition.segments().list();
-    return work.here(
+    return work.onThread(
             work.bucket.call(
                 Lane.UPKEEP,
                 store ->

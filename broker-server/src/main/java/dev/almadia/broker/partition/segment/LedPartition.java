@@ -138,7 +138,7 @@ final class LedPartition {
     }
     if (job != null) {
       isBusy = true;
-      Async.whenDone(work.here(job), (ok, thrown) -> onJobEnded(thrown));
+      Async.whenDone(work.onThread(job), (ok, thrown) -> onJobEnded(thrown));
     }
   }
 

@@ -45,7 +45,7 @@ final class ObjectCheck {
               }
               Segment segment = left.next();
               String key = work.bucket.keys().objectOf(partition.raftGroupId(), segment);
-              return work.here(
+              return work.onThread(
                       work.bucket.run(
                           reads ? Lane.UPLOADS : Lane.UPKEEP,
                           store -> check(store, key, segment, sizes, reads)))

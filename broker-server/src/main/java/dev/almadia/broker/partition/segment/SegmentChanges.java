@@ -174,7 +174,7 @@ final class SegmentChanges {
       if (!isWanted.getAsBoolean()) {
         return abandon(outdated());
       }
-      return work.here(partition.segments().propose(term, change, prepared))
+      return work.onThread(partition.segments().propose(term, change, prepared))
           .thenCompose(
               outcome ->
                   switch (outcome) {

@@ -110,8 +110,8 @@ public final class SegmentWork implements Executor {
     return over;
   }
 
-  /** The outcome of a future, on this thread. */
-  <T> CompletableFuture<T> here(CompletableFuture<T> future) {
+  /** A future with the same outcome, which completes on the thread of the segments. */
+  <T> CompletableFuture<T> onThread(CompletableFuture<T> future) {
     return future.whenCompleteAsync((answer, thrown) -> {}, this);
   }
 
@@ -163,7 +163,7 @@ public final class SegmentWork implements Executor {
           try {
             bytes = step.getAsLong();
           } catch (NotLoaded e) {
-            return here(e.loaded()).thenApply(loaded -> true);
+            return onThread(e.loaded()).thenApply(loaded -> true);
           }
           return steps.spend(bytes).thenCombine(yielding.spend(bytes), (one, other) -> bytes > 0);
         });
@@ -175,7 +175,7 @@ public final class SegmentWork implements Executor {
 
   <Q, R> CompletableFuture<R> call(
       int brokerId, MethodDescriptor<Q, R> method, Q request, long waitMs) {
-    return here(
+    return onThread(
         forwarder.unary(
             Forwarder.Destination.of(brokerId),
             method,

@@ -104,7 +104,7 @@ final class Uploads {
     <T> void start(CompletableFuture<T> request, long pauseMs, Consumer<T> done) {
       isBusy = true;
       Async.whenDone(
-          work.here(request).thenAccept(done),
+          work.onThread(request).thenAccept(done),
           (ok, thrown) -> {
             isBusy = false;
             isPaused = true;
@@ -221,7 +221,7 @@ final class Uploads {
       return listManifests().thenCompose(found -> store(segment));
     }
     SegmentFiles files = work.partitions.segments().files();
-    return work.here(
+    return work.onThread(
         bucket
             .run(
                 Lane.UPLOADS,
@@ -258,7 +258,7 @@ final class Uploads {
   /** A copy of the cluster's directories has its id too, and would delete its objects. */
   private CompletableFuture<List<Item>> listManifests() {
     String folder = bucket.keys().manifests(partition.raftGroupId());
-    return work.here(bucket.call(Lane.UPKEEP, store -> Backups.list(store, folder)))
+    return work.onThread(bucket.call(Lane.UPKEEP, store -> Backups.list(store, folder)))
         .thenApply(
             found -> {
               String newest = found.isEmpty() ? "" : found.get(found.size() - 1).name();
@@ -323,7 +323,7 @@ final class Uploads {
     String folder = bucket.keys().folder(partition.raftGroupId());
     String manifestFolder = bucket.keys().manifests(partition.raftGroupId());
     List<Long> copies = copies();
-    return work.here(
+    return work.onThread(
             bucket.call(
                 Lane.UPKEEP,
                 store ->
@@ -349,7 +349,7 @@ final class Uploads {
                               own))
                   .thenCompose(
                       garbage ->
-                          work.here(
+                          work.onThread(
                               bucket.run(
                                   Lane.UPKEEP,
                                   store -> {
