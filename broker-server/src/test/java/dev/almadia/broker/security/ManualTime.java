@@ -3,7 +3,9 @@ package dev.almadia.broker.security;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Delayed;
+import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.ScheduledFuture;
@@ -14,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Clocks and timers that move only when a test advances them. */
 public final class ManualTime {
   private final AtomicLong nowMs = new AtomicLong(1_800_000_000_000L);
-  private final Queue<Due> tasks = new PriorityBlockingQueue<>();
+  private final Queue<Due<?>> tasks = new PriorityBlockingQueue<>();
 
   public final SecurityRuntime runtime =
       new SecurityRuntime(
@@ -23,7 +25,12 @@ public final class ManualTime {
           new ScheduledThreadPoolExecutor(0) {
             @Override
             public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-              Due due = new Due(task, nowMs.get() + unit.toMillis(delay));
+              return schedule(Executors.callable(task), delay, unit);
+            }
+
+            @Override
+            public <V> ScheduledFuture<V> schedule(Callable<V> task, long delay, TimeUnit unit) {
+              Due<V> due = new Due<>(task, nowMs.get() + unit.toMillis(delay));
               tasks.add(due);
               return due;
             }
@@ -34,18 +41,18 @@ public final class ManualTime {
   public void advance(long millis) {
     long endMs = nowMs.get() + millis;
     while (!tasks.isEmpty() && tasks.element().atMs <= endMs) {
-      Due next = tasks.remove();
+      Due<?> next = tasks.remove();
       nowMs.set(next.atMs);
       next.run();
     }
     nowMs.set(endMs);
   }
 
-  private final class Due extends FutureTask<Boolean> implements ScheduledFuture<Boolean> {
+  private final class Due<V> extends FutureTask<V> implements ScheduledFuture<V> {
     private final long atMs;
 
-    Due(Runnable task, long atMs) {
-      super(task, true);
+    Due(Callable<V> task, long atMs) {
+      super(task);
       this.atMs = atMs;
     }
 
@@ -61,7 +68,7 @@ public final class ManualTime {
 
     @Override
     public int compareTo(Delayed other) {
-      return Long.compare(atMs, ((Due) other).atMs);
+      return Long.compare(atMs, ((Due<?>) other).atMs);
     }
   }
 }

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.retention.RetentionHold;
+import dev.almadia.broker.partition.core.retention.RetentionLimits.LogEnd;
+import dev.almadia.broker.partition.core.segment.CompactionRules.Moment;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentListState;
+import dev.almadia.v1.TopicConfig;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Each segment here has ten offsets. */
+class CompactionRulesTest {
+  private static final long NEVER = Long.MAX_VALUE;
+  private static final long MIN_AGE_MS = 1_000;
+  private static final long MAX_AGE_MS = 10_000;
+  private static final long DELETES_MS = 3_000;
+
+  /** A segment is full at 10,000 bytes or 1,000 records, and 500 bytes are worth a pass. */
+  private static final SegmentLimits LIMITS =
+      new SegmentLimits(10_000, 1_000, 100, 100, 500, 4, 0, 0, 0, 0, 0);
+
+  private static final CompactionRules RULES =
+      new CompactionRules(MIN_AGE_MS, MAX_AGE_MS, DELETES_MS, NEVER, LIMITS);
+
+  private final SegmentListState.Builder state = SegmentListState.newBuilder();
+
+  @Test
+  void theMaximumAgeWinsOverTheMinimumAndKafkasLabelSetsTheInterval() {
+    TopicConfig config =
+        TopicConfig.newBuilder()
+            .setCompactionMinAgeMs(9)
+            .setCompactionMaxAgeMs(5)
+            .setCompactionDeletesMs(3)
+            .build();
+    Map<String, String> labels = Map.of("kafka.segment.ms", "7");
+    var topic = new TopicImage("t", 1, 3, config, labels, List.of(), 1, 1, 0, "", List.of());
+
+    assertThat(CompactionRules.of(topic, LIMITS))
+        .isEqualTo(new CompactionRules(5, 5, 3, 7, LIMITS));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // listed bytes, new bytes, new records, low disk, due
+    "    0,   499,    1, false, false",
+    "    0,   500,    1, false, true",
+    " 4000,  1999,    1, false, false",
+    " 4000,  2000,    1, false, true",
+    " 4000,   499,    1, true,  false",
+    " 4000,   500,    1, true,  true",
+    "90000,  9999,  999, false, false",
+    "90000, 10000,    1, false, true",
+    "90000,     1, 1000, false, true"
+  })
+  void rollsWhatFillsASegmentOrIsWorthAPass(
+      long listedBytes, long bytes, long records, boolean isDiskLow, boolean isDue) {
+    add(listedBytes, 0);
+    var first = new LoggedBatch(1, 10, 11, 0, listedBytes, listedBytes + 1);
+    var end = new LogEnd(10 + records, listedBytes + bytes, 0);
+
+    assertThat(
+            RULES.isRollDue(
+                list(), first, new Moment(0, age -> 0, RetentionHold.NONE, end, isDiskLow)))
+        .isEqualTo(isDue);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // minimum age, interval, age of the roll
+    "1000, 99999, 9000",
+    "8000, 99999, 5000",
+    "1000,   200,  200",
+    "8000,   200, 1000"
+  })
+  void rollsEarlyEnoughForTheMaximumAge(long minAgeMs, long intervalMs, long dueMs) {
+    var rules = new CompactionRules(minAgeMs, MAX_AGE_MS, DELETES_MS, intervalMs, LIMITS);
+    var first = new LoggedBatch(1, 0, 1, 0, 0, 1);
+
+    assertThat(rules.isRollDue(list(), first, at(dueMs - 1))).isFalse();
+    assertThat(rules.isRollDue(list(), first, at(dueMs))).isTrue();
+  }
+
+  @Test
+  void aPassCoversOnlySegmentsOfTheMinimumAge() {
+    add(1, 100);
+    add(1, 200);
+
+    assertThat(RULES.pass(list(), at(MIN_AGE_MS + 99), true)).isNull();
+    assertThat(RULES.pass(list(), at(MIN_AGE_MS + 199), true).segments()).hasSize(1);
+    assertThat(RULES.pass(list(), at(MIN_AGE_MS + 200), true).segments()).hasSize(2);
+  }
+
+  @Test
+  void aSegmentThatAWrongClockDatedAheadHoldsNoLaterOneBack() {
+    add(1, 999_999);
+    add(1, 0);
+
+    assertThat(RULES.pass(list(), at(MIN_AGE_MS), true).segments()).hasSize(2);
+  }
+
+  @Test
+  void nothingAgesWhileTheClocksAreUncertain() {
+    add(1, 100);
+    mark(10, 100);
+    var uncertain = new Moment(999_999, age -> 0, RetentionHold.NONE, end(), false);
+    var withoutMinAge = new CompactionRules(0, MAX_AGE_MS, DELETES_MS, NEVER, LIMITS);
+
+    assertThat(RULES.pass(list(), uncertain, true)).isNull();
+    assertThat(withoutMinAge.pass(list(), uncertain, true).expiredBefore()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // committed offset, most bytes that are held, covered segments
+    "19, 9999, 1",
+    "20, 9999, 2",
+    "30, 9999, 3",
+    " 0,  101, 1",
+    " 0,  100, 2"
+  })
+  void aPassStopsBeforeWhatAGroupHolds(long offset, long bytesMax, int covered) {
+    add(100, 0);
+    add(100, 0);
+    add(100, 0);
+    var hold = new RetentionHold(offset, bytesMax);
+
+    assertThat(
+            RULES
+                .pass(list(), new Moment(5_000, age -> 5_000, hold, end(), false), true)
+                .segments())
+        .hasSize(covered);
+  }
+
+  @Test
+  void aPassIsDueWhenTheTableHasGrownByHalf() {
+    add(4_000, 0);
+    mark(10, 0);
+    add(1_999, 0);
+    assertThat(RULES.pass(list(), at(MIN_AGE_MS), false)).isNull();
+
+    add(1, 0);
+    assertThat(RULES.pass(list(), at(MIN_AGE_MS), false).isThorough()).isFalse();
+  }
+
+  @Test
+  void newRecordsMakeAPassDueAtTheIntervalAndThoroughAtTheMaximumAge() {
+    add(1, 100);
+    var rules = new CompactionRules(MIN_AGE_MS, MAX_AGE_MS, DELETES_MS, 2_000, LIMITS);
+
+    assertThat(rules.pass(list(), at(2_099), false)).isNull();
+    assertThat(rules.pass(list(), at(2_100), false)).isNotNull();
+    assertThat(rules.pass(list(), at(MAX_AGE_MS + 99), false).isThorough()).isFalse();
+    assertThat(rules.pass(list(), at(MAX_AGE_MS + 100), false).isThorough()).isTrue();
+
+    mark(10, 2_100);
+    assertThat(rules.pass(list(), at(999_999), false)).isNull();
+  }
+
+  @Test
+  void whatAPassHasLeftGoesAtTheMaximumAgeIfAPassCanReachAllOfIt() {
+    add(1, 0);
+    add(1, 0);
+    mark(20, 5_000);
+    state.getCompactionBuilder().setSupersededSinceMs(100);
+    long dueMs = MAX_AGE_MS + 100;
+    var held = new Moment(dueMs, age -> dueMs, new RetentionHold(10, NEVER), end(), false);
+
+    assertThat(RULES.pass(list(), at(dueMs - 1), false)).isNull();
+    assertThat(RULES.pass(list(), at(dueMs), false).isThorough()).isTrue();
+    assertThat(RULES.pass(list(), held, false)).isNull();
+  }
+
+  @Test
+  void aTombstoneExpiresByTheAgeOfTheMarkAboveIt() {
+    add(1, 0);
+    add(1, 0).getKeysBuilder().setFirstTombstoneOffset(10);
+    add(1, 0);
+    mark(10, 1_000);
+    mark(20, 2_000);
+    mark(30, 4_000);
+
+    assertThat(RULES.pass(list(), at(2_000 + DELETES_MS - 1), false)).isNull();
+    assertThat(RULES.pass(list(), at(2_000 + DELETES_MS), false).expiredBefore()).isEqualTo(20);
+  }
+
+  @Test
+  void theLastRecordNeverExpires() {
+    add(1, 0).getKeysBuilder().setFirstTombstoneOffset(9);
+    mark(10, 0);
+
+    assertThat(RULES.pass(list(), at(999_999), false)).isNull();
+    assertThat(RULES.pass(list(), at(999_999), true).expiredBefore()).isEqualTo(9);
+  }
+
+  @Test
+  void mergesOnlySegmentsThatAPassHasCovered() {
+    for (int i = 0; i < 9; i++) {
+      add(10, 0);
+    }
+    mark(70, 0);
+    assertThat(RULES.merge(list())).isEmpty();
+
+    mark(80, 0);
+    assertThat(RULES.merge(list())).isEqualTo(list().segments().subList(0, 8));
+  }
+
+  @Test
+  void mergesTheSameNeighboursAsASearchOfAllRuns() {
+    int merges = 0;
+    for (int seed = 1; seed <= 500; seed++) {
+      Random random = new Random(seed * 0x9E3779B97F4A7C15L);
+      state.clear();
+      int bits = 1 + random.nextInt(13);
+      int recordsMax = 1 + random.nextInt(300);
+      long timeMs = 0;
+      for (int i = random.nextInt(80); i > 0; i--) {
+        timeMs += random.nextInt(100);
+        add(1L << random.nextInt(bits + 1), timeMs)
+            .setLastAppendMs(timeMs += random.nextInt(100))
+            .setRecords(random.nextInt(recordsMax));
+      }
+      List<Segment> all = list().segments();
+      int count = random.nextInt(all.size() + 1);
+      long spanMs = random.nextBoolean() ? NEVER : random.nextInt(2_000);
+
+      List<Segment> merged = CompactionRules.merge(list(), count, LIMITS, spanMs);
+
+      assertThat(merged).as("seed %d", seed).isEqualTo(firstGoodRun(all.subList(0, count), spanMs));
+      merges += merged.isEmpty() ? 0 : 1;
+    }
+    assertThat(merges).isBetween(100, 400);
+  }
+
+  private static List<Segment> firstGoodRun(List<Segment> segments, long spanMs) {
+    for (int from = 0; from < segments.size(); from++) {
+      for (int count = 8; count <= Math.min(64, segments.size() - from); count++) {
+        List<Segment> run = segments.subList(from, from + count);
+        long bytes = run.stream().mapToLong(Segment::getBytes).sum();
+        if (bytes < LIMITS.bytes()
+            && run.stream().mapToLong(Segment::getRecords).sum() < LIMITS.records()
+            && run.get(count - 1).getLastAppendMs() - run.get(0).getFirstAppendMs() <= spanMs
+            && run.stream()
+                .allMatch(
+                    one -> 2 * one.getBytes() <= bytes || one.getBytes() <= LIMITS.blockBytes())) {
+          return run;
+        }
+      }
+    }
+    return List.of();
+  }
+
+  private Segment.Builder add(long bytes, long appendMs) {
+    long firstOffset = 10L * state.getSegmentsCount();
+    return state
+        .setEndBytes(state.getEndBytes() + bytes)
+        .addSegmentsBuilder()
+        .setFirstOffset(firstOffset)
+        .setEndOffset(firstOffset + 10)
+        .setBytes(bytes)
+        .setFirstAppendMs(appendMs)
+        .setLastAppendMs(appendMs);
+  }
+
+  private void mark(long offset, long timeMs) {
+    state.getCompactionBuilder().addMarksBuilder().setOffset(offset).setTimeMs(timeMs);
+  }
+
+  private SegmentList list() {
+    return new SegmentList(state.build());
+  }
+
+  private LogEnd end() {
+    return new LogEnd(list().endOffset(), state.getEndBytes(), 0);
+  }
+
+  private Moment at(long nowMs) {
+    return new Moment(nowMs, age -> nowMs, RetentionHold.NONE, end(), false);
+  }
+}
