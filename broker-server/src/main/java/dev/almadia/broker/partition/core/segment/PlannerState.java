@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * <p>A request for compaction first <i>waits</i> until its records are in segments. A thorough pass
  * then <i>serves</i> it, and it is answered when that pass ends. A later request waits meanwhile.
  *
- * @param hasFailed whether the last job has failed
+ * @param hasFailed whether a job has failed, and may have left a file
  * @param hasJustRolled whether the last job of compaction was a roll
  * @param waitingEnd the offset up to which the waiting request wants compaction, or {@link #NONE}
  * @param servedEnd the same for the request that is served

@@ -68,6 +68,11 @@ public final class SegmentPlanner {
     if (state.hasFailed() && facts.hasUnlistedFile().getAsBoolean()) {
       return new Plan(new Job.GiveUpFile(), state);
     }
+    return nextRegular(facts, state.with(next -> next.hasFailed = false));
+  }
+
+  /** Chooses among the jobs that follow once the list is whole, and no failure has left a file. */
+  private Plan nextRegular(SegmentFacts facts, PlannerState state) {
     if (facts.store().unmarkedEnd() > 0) {
       return new Plan(new Job.MarkUploads(facts.store().unmarkedEnd()), state);
     }

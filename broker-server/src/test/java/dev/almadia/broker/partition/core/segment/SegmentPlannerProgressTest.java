@@ -38,8 +38,7 @@ class SegmentPlannerProgressTest {
 
           partition.runUntilIdle();
           assertThat(partition.hasUnlistedFile).as("an unlisted file").isFalse();
-          assertThat(partition.state.isRequestWaiting()).as("a request waits").isFalse();
-          assertThat(partition.state.isRequestServed()).as("a request is served").isFalse();
+          assertThat(partition.state.hasWork()).as("work in %s", partition.state).isFalse();
           assertThat(partition.runUntilIdle()).isEmpty();
 
           partition.hold = RetentionHold.NONE;

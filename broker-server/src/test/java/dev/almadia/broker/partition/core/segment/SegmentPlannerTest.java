@@ -195,6 +195,16 @@ class SegmentPlannerTest {
   }
 
   @Test
+  void aFailureThatLeavesNothingToDoLetsThePartitionSleep() {
+    ModelPartition partition = plain().fail(false);
+    assertThat(partition.state.hasWork()).isTrue();
+
+    assertThat(partition.plan()).isEqualTo(new Job.Nothing());
+
+    assertThat(partition.state.hasWork()).isFalse();
+  }
+
+  @Test
   void aRollDoesNotCountQueueEntriesThatCameAfterItsStart() {
     ModelPartition partition = with(plain().append(1), p -> p.queueBytes = 700);
     Job roll = partition.plan();
