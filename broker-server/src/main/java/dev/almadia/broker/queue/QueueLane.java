@@ -55,6 +55,62 @@ final class QueueLane {
   /** The size of one read at the cursor. A record that comes again is read with its batch alone. */
   private static final long SCAN_BYTES = 256 << 10;
 
+  /**
+   * The state of the lane's step.
+   *
+   * <pre>
+   *   IDLE      -> PROPOSED   a call has arrived, or work is due
+   *   PROPOSED  -> DRAFTED    the shard has drafted the entry
+   *   PROPOSED  -> FAILED     the step has ended without a draft
+   *   DRAFTED   -> IDLE       the entry is committed, or none was needed
+   *   DRAFTED   -> FAILED     the entry has failed
+   *   FAILED    -> PROPOSED   a call has arrived
+   *   FAILED    -> IDLE       the next turn has come
+   *   any       -> CLOSED     the term is over, or the queue is gone
+   * </pre>
+   */
+  private enum StepState {
+    IDLE,
+    PROPOSED,
+    DRAFTED,
+
+    /** Work that is due starts no step, because the lane would repeat a failure without pause. */
+    FAILED,
+
+    /** No step starts any more. One that was drafted before still answers its calls. */
+    CLOSED;
+
+    boolean isRunning() {
+      return this == PROPOSED || this == DRAFTED;
+    }
+  }
+
+  /**
+   * The state of the lane's read from the log. One read runs at a time.
+   *
+   * <pre>
+   *   IDLE     -> AHEAD     a step has served all calls, and the next ones would lack records
+   *   IDLE     -> AWAITED   a step lacks the records for a call
+   *   AHEAD    -> AWAITED   the same, while the read still runs
+   *   AHEAD    -> IDLE      the read has ended
+   *   AWAITED  -> READY     the read has succeeded
+   *   AWAITED  -> IDLE      the read has failed, and so have the calls
+   *   READY    -> IDLE      a step leases the records
+   * </pre>
+   */
+  private enum ReadState {
+    IDLE,
+
+    /** A read runs, and no call waits for it. */
+    AHEAD,
+
+    /** A read runs, and the calls of Receive wait for it. */
+    AWAITED,
+
+    /** The next step leases what was read, even if that is less than the calls ask for. */
+    READY
+  }
+
   /** A call that a step has served. */
   private record Served(CompletableFuture<?> future, Runnable answer) {
     static <R> Served with(CompletableFuture<R> future, R result) {
@@ -90,19 +146,8 @@ final class QueueLane {
   /** Null before the first step, and after one whose entry failed. */
   private @Nullable QueueLeader leader;
 
-  private boolean isStepping;
-  private boolean isDrafted;
-  private boolean isReading;
-  private boolean isClosed;
-
-  /** The first of {@link #receives} waits for a read. */
-  private boolean isStarved;
-
-  /** That read has ended, so the next step leases what is there. */
-  private boolean isFed;
-
-  /** After a failed step, only a call or the next turn starts another. */
-  private boolean hasFailed;
+  private StepState stepState = StepState.IDLE;
+  private ReadState readState = ReadState.IDLE;
 
   /** When the earliest timer fires, by the monotonic clock. */
   private long timerMs = Long.MIN_VALUE;
@@ -146,6 +191,7 @@ final class QueueLane {
   private <C, R> CompletableFuture<R> submit(
       Collection<C> calls, C call, CompletableFuture<R> future) {
     synchronized (this) {
+      boolean isClosed = stepState == StepState.CLOSED;
       if (isClosed || calls.size() >= CALLS_MAX) {
         return Async.refused(
             isClosed ? noLeader() : Errors.throttled("calls of a queue's partition", CALLS_MAX));
@@ -197,7 +243,9 @@ final class QueueLane {
   /** To be called every {@link QueueLanes#TURN_MS}. */
   void turn() {
     synchronized (this) {
-      hasFailed = false;
+      if (stepState == StepState.FAILED) {
+        stepState = StepState.IDLE;
+      }
     }
     advance(partition.view());
     deadLetters.retry(this);
@@ -214,9 +262,16 @@ final class QueueLane {
     List<CompletableFuture<Ok>> woken = List.of();
     synchronized (this) {
       long quietMs = quietMs(facts);
-      boolean hasCalls = !tasks.isEmpty() || (!receives.isEmpty() && !isStarved);
-      starts = !isStepping && !isClosed && (hasCalls || (quietMs <= 0 && !hasFailed));
-      isStepping |= starts;
+      boolean hasCalls = !tasks.isEmpty() || canServeReceives();
+      starts =
+          switch (stepState) {
+            case IDLE -> hasCalls || quietMs <= 0;
+            case FAILED -> hasCalls;
+            case PROPOSED, DRAFTED, CLOSED -> false;
+          };
+      if (starts) {
+        stepState = StepState.PROPOSED;
+      }
       long nowMs = facts.monotonicMs();
       if (quietMs > 0
           && quietMs <= QueueLanes.TURN_MS
@@ -236,23 +291,27 @@ final class QueueLane {
     woken.forEach(watcher -> watcher.complete(Ok.OK));
   }
 
+  private boolean canServeReceives() {
+    return !receives.isEmpty() && readState != ReadState.AWAITED;
+  }
+
   private synchronized @Nullable QueueChange draft(
       long draftTerm, QueueTable table, Function<String, Decision<Ok>> staging) {
     // Checked first, so that the facts are at least as new.
     boolean isBehind = broker.image().revision() < table.revision();
     QueueFacts facts = facts(partition.view());
-    if (facts == null || isBehind || isClosed || draftTerm != term) {
+    if (facts == null || isBehind || stepState == StepState.CLOSED || draftTerm != term) {
       return null;
     }
     QueueLeader queue =
         leader != null && leader.follows(table, facts) ? leader : new QueueLeader(table, facts);
     leader = queue;
-    isDrafted = true;
+    stepState = StepState.DRAFTED;
     StepDraft step = new StepDraft(queue, table, facts, staging);
     tasks.forEach(task -> served.add(task.run(step)));
     tasks.clear();
     step.expire();
-    if (!receives.isEmpty() && !isStarved) {
+    if (canServeReceives()) {
       lease(new Leasing(step, window), queue);
     }
     QueueChange change = step.end();
@@ -270,8 +329,13 @@ final class QueueLane {
   private void lease(Leasing leasing, QueueLeader queue) {
     int records = Math.min(READ_RECORDS_MAX, receives.stream().mapToInt(Receive::recordsMax).sum());
     long bytes = Math.min(READ_BYTES_MAX, receives.stream().mapToLong(Receive::bytesMax).sum());
-    List<Long> missing = isFed ? List.of() : leasing.missing(records, bytes);
-    isFed = false;
+    List<Long> missing = List.of();
+    if (readState == ReadState.READY) {
+      readState = ReadState.IDLE;
+    } else {
+      missing = leasing.missing(records, bytes);
+    }
+    boolean isReading = readState != ReadState.IDLE;
     if (!missing.isEmpty() && !isReading && readCached(missing.get(0))) {
       missing = leasing.missing(records, bytes);
     }
@@ -286,10 +350,11 @@ final class QueueLane {
       // The next calls probably want as much again.
       missing = leasing.missing(records, bytes);
     }
-    isStarved = !receives.isEmpty() && !missing.isEmpty();
-    if (!missing.isEmpty() && !isReading) {
-      isReading = true;
-      read(missing, queue.nextOffset(), bytes);
+    if (!missing.isEmpty()) {
+      readState = receives.isEmpty() ? ReadState.AHEAD : ReadState.AWAITED;
+      if (!isReading) {
+        read(missing, queue.nextOffset(), bytes);
+      }
     }
   }
 
@@ -326,17 +391,16 @@ final class QueueLane {
 
   private void readEnded(@Nullable Throwable thrown) {
     synchronized (this) {
-      if (thrown != null && isStarved) {
+      boolean isAwaited = readState == ReadState.AWAITED;
+      if (thrown != null && isAwaited) {
         List<Receive> failed = List.copyOf(receives);
         receives.clear();
         // A refused read ends inside the draft, which holds the lock.
         Async.schedule(
             broker, () -> failed.forEach(call -> call.future.completeExceptionally(thrown)), 0);
       }
-      isFed = isStarved && thrown == null;
-      isStarved = false;
-      isReading = false;
-      if (isStepping) {
+      readState = isAwaited && thrown == null ? ReadState.READY : ReadState.IDLE;
+      if (stepState.isRunning()) {
         return;
       }
     }
@@ -349,13 +413,15 @@ final class QueueLane {
     synchronized (this) {
       calls = List.copyOf(served);
       served.clear();
-      hasFailed = thrown != null || !isDrafted;
+      boolean lacksDraft = stepState == StepState.PROPOSED;
+      boolean hasFailed = thrown != null || lacksDraft;
       refused = hasFailed ? takeCalls() : List.of();
-      if (thrown != null && isDrafted) {
+      if (thrown != null && !lacksDraft) {
         leader = null;
       }
-      isStepping = false;
-      isDrafted = false;
+      if (stepState != StepState.CLOSED) {
+        stepState = hasFailed ? StepState.FAILED : StepState.IDLE;
+      }
     }
     for (Served call : calls) {
       if (thrown == null) {
@@ -386,7 +452,7 @@ final class QueueLane {
   private void close() {
     List<CompletableFuture<?>> refused;
     synchronized (this) {
-      isClosed = true;
+      stepState = StepState.CLOSED;
       refused = takeCalls();
     }
     lanes.closed(this);
