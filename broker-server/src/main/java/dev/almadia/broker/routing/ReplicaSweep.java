@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 
 /**
  * Chooses the replicas for each turn of a periodic duty: all that are awake, and the sleeping ones
@@ -17,30 +18,47 @@ public final class ReplicaSweep {
   /** A broker with no more replicas than this visits all of them in each turn. */
   static final int ROTATED_PER_TURN = 1_000;
 
-  private final RaftGroups raft;
+  private final Replicas replicas;
   private long[] rotation = new long[0];
   private int next;
 
-  public ReplicaSweep(RaftGroups raft) {
-    this.raft = raft;
+  ReplicaSweep(Replicas replicas) {
+    this.replicas = replicas;
   }
 
   /**
-   * The views for this turn, by id.
+   * The Raft groups for this turn, ascending.
    *
-   * @param unfinished Raft groups that the duty must visit even if they sleep
+   * @param unfinished those that the turn must visit even if they sleep
+   * @param withDuty those that must stay in the rotation even if their replica is gone
    */
-  public List<GroupView> next(Collection<Long> unfinished) {
+  Set<Long> next(Collection<Long> unfinished, Collection<Long> withDuty) {
     if (next == rotation.length) {
-      rotation = raft.views().stream().mapToLong(GroupView::groupId).toArray();
+      rotation =
+          LongStream.concat(
+                  replicas.views().stream().mapToLong(GroupView::groupId),
+                  withDuty.stream().filter(id -> replicas.view(id) == null).mapToLong(id -> id))
+              .toArray();
       next = 0;
     }
-    Set<Long> ids = new TreeSet<>(raft.awake());
+    Set<Long> ids = new TreeSet<>(replicas.awake());
     ids.addAll(unfinished);
     for (int end = Math.min(rotation.length, next + ROTATED_PER_TURN); next < end; next++) {
       ids.add(rotation[next]);
     }
-    return ids.stream().map(raft::view).filter(Objects::nonNull).toList();
+    return ids;
+  }
+
+  public ReplicaSweep(RaftGroups raft) {
+    this(Replicas.of(raft));
+  }
+
+  /** The views for this turn, by id. */
+  public List<GroupView> next(Collection<Long> unfinished) {
+    return next(unfinished, List.of()).stream()
+        .map(replicas::view)
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   /** The ids of those among {@link #next} that this broker leads and may serve. */
