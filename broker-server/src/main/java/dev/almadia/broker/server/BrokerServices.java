@@ -52,6 +52,7 @@ public final class BrokerServices implements AutoCloseable {
   private final CatchUpCheck catchUp;
   private final KafkaAdminCalls kafkaAdmin;
   private final KafkaTransactionCalls kafkaTransactions;
+  private final TransactionServices transactions;
   private final QueueServices queues;
   private final AccessGate gate;
   private final List<ServerServiceDefinition> forClients;
@@ -77,7 +78,7 @@ public final class BrokerServices implements AutoCloseable {
     CoordinatorTopic coordinators = new CoordinatorTopic(parts);
     groups =
         new GroupServices(parts, running.coordinatorMachines(), coordinators, data.offsetLookup());
-    TransactionServices transactions =
+    transactions =
         new TransactionServices(
             leaders,
             data,
@@ -236,5 +237,6 @@ public final class BrokerServices implements AutoCloseable {
   public void close() {
     consuming.close();
     data.close();
+    transactions.close();
   }
 }

@@ -97,10 +97,14 @@ final class LocalParticipants {
 
   /** Those of these participants in which a Kafka transaction may be open. */
   List<Long> withKafka(List<Long> led) {
-    return led.stream()
-        .filter(
-            one -> MetadataImage.isCoordinator(one) ? isHolding(one) : partitions.hasOpenKafka(one))
-        .toList();
+    return led.stream().filter(this::hasOpenKafka).toList();
+  }
+
+  /** Whether a Kafka transaction may be open in a participant. */
+  boolean hasOpenKafka(long participant) {
+    return MetadataImage.isCoordinator(participant)
+        ? isHolding(participant)
+        : partitions.hasOpenKafka(participant);
   }
 
   private boolean isHolding(long coordinator) {

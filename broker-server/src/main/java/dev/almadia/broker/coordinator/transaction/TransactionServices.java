@@ -17,6 +17,7 @@ import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.internal.v1.DecideResponse;
 import dev.almadia.internal.v1.DecisionServiceGrpc;
 import dev.almadia.internal.v1.OpaqueProduceAtomicRequest;
+import dev.almadia.internal.v1.OpenKafkaTransaction;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.AbortTransactionRequest;
 import dev.almadia.v1.AbortTransactionResponse;
@@ -37,6 +38,8 @@ public final class TransactionServices {
   private final AtomicProduceHandler atomic;
   private final TransactionQueries queries;
   private final TransactionAccess checked;
+  private final TransactionSweeper<TransactionHandle> stagedSweeper;
+  private final TransactionSweeper<OpenKafkaTransaction> markerSweeper;
 
   /** Starts to deliver decisions and to drop abandoned records. */
   public TransactionServices(
@@ -59,14 +62,16 @@ public final class TransactionServices {
     atomic = new AtomicProduceHandler(broker, data.produceHandler(), handler);
     queries = new TransactionQueries(leaders, partitions, coordinators, calls);
     checked = new TransactionAccess(broker, broker.access(), queries, handler);
-    StagedSweeper sweeper = new StagedSweeper(broker, partitions, calls);
-    sweeper.start();
-    new MarkerSweeper(broker, participants, calls).start();
+    stagedSweeper = new TransactionSweeper<>(broker, calls, new StagedSweeper(broker, partitions));
+    stagedSweeper.start();
+    markerSweeper = new TransactionSweeper<>(broker, calls, new MarkerSweeper(participants));
+    markerSweeper.start();
     Metric.TRANSACTION_UNDELIVERED.read(
         broker.meters(), coordinators, DecidingCoordinators::undeliveredCount);
     Metric.TRANSACTION_PENDING_TIME.read(
         broker.meters(), coordinators, DecidingCoordinators::pendingSeconds);
-    Metric.TRANSACTION_OLDEST_STAGED.read(broker.meters(), sweeper, StagedSweeper::oldestSeconds);
+    Metric.TRANSACTION_OLDEST_STAGED.read(
+        broker.meters(), stagedSweeper, TransactionSweeper::oldestSeconds);
     Metric.TRANSACTION_STAGED_ENTRIES.read(
         broker.meters(), broker, self -> sum(self, StagedTable.Summary::entries));
     Metric.TRANSACTION_STAGED_BYTES.read(
@@ -78,6 +83,12 @@ public final class TransactionServices {
         .map(partitions::summary)
         .mapToDouble(value)
         .sum();
+  }
+
+  /** Closes the sweepers' duties, after the broker's timers have ended. */
+  public void close() {
+    stagedSweeper.close();
+    markerSweeper.close();
   }
 
   /** The way to deciding logs, for the sessions of consumer groups. */

@@ -104,8 +104,7 @@ class AccessRulesTest {
             "HealthQueries",
             "KafkaTransactionCalls",
             "LeaderEndOffsets",
-            "MarkerSweeper",
-            "StagedSweeper");
+            "TransactionSweeper");
   }
 
   @Test
