@@ -54,6 +54,7 @@ public final class BrokerServices implements AutoCloseable {
   private final KafkaTransactionCalls kafkaTransactions;
   private final TransactionServices transactions;
   private final QueueServices queues;
+  private final RetentionLoop retention;
   private final AccessGate gate;
   private final List<ServerServiceDefinition> forClients;
   private final List<ServerServiceDefinition> forBrokers;
@@ -92,7 +93,8 @@ public final class BrokerServices implements AutoCloseable {
     GroupHolds holds =
         new GroupHolds(name -> groups.calls().read(name, null), running::nanoTime)
             .withQueues(queues::oldestOffset);
-    new RetentionLoop(running, running.partitions(), holds).start();
+    retention = new RetentionLoop(running, running.partitions(), holds);
+    retention.start();
     CompactionCalls compaction = startSegments(config, running, leaders, holds);
     List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming, compaction));
     TopicServiceImpl topics =
@@ -238,5 +240,6 @@ public final class BrokerServices implements AutoCloseable {
     consuming.close();
     data.close();
     transactions.close();
+    retention.close();
   }
 }

@@ -11,32 +11,29 @@ import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.ReplicaSweep;
+import dev.almadia.broker.routing.LeaderDuties;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import io.micrometer.core.instrument.Counter;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Trims the partitions that this broker leads to their topics' retention limits.
  *
- * <p>The loop checks the partitions of a {@link ReplicaSweep} every second, and more often when
- * busy. The cached first batch shows without a read whether a trim is due. The read pool then finds
- * the trim point, and the leader replicates the new log start. The next leader needs none of this
- * class's state.
+ * <p>Each led partition has a duty in {@link LeaderDuties}. Turns come every second, and more often
+ * when busy. The cached first batch shows without a read whether a trim is due. The read pool then
+ * finds the trim point, and the leader replicates the new log start. The next leader needs none of
+ * this class's state.
  *
  * <p>A trim costs each replica a write. So within a minute of the last trim a limit may be exceeded
  * slightly; after that it applies exactly.
  */
-public final class RetentionLoop {
+public final class RetentionLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionLoop.class);
   private static final long TURN_MS = 1000;
 
@@ -53,13 +50,13 @@ public final class RetentionLoop {
   private final BrokerContext broker;
   private final LocalPartitions partitions;
   private final GroupHolds holds;
-  private final ReplicaSweep sweep;
+  private final LeaderDuties<Trimmer> duties;
   private final Counter trims;
   private final Counter records;
   private final Counter bytes;
 
-  /** By Raft group. Only one turn, including its reads, uses it at a time. */
-  private final Map<Long, Cooldown> cooldowns = new HashMap<>();
+  /** The reads that this turn has found due. Timer thread. */
+  private final List<Runnable> dueReads = new ArrayList<>();
 
   /**
    * The period after a trim or a failed read.
@@ -80,147 +77,171 @@ public final class RetentionLoop {
     this.broker = broker;
     this.partitions = partitions;
     this.holds = holds;
-    this.sweep = new ReplicaSweep(broker.raft());
+    this.duties = new LeaderDuties<>(broker, broker.timers(), new Owner());
     this.trims = Metric.RETENTION_CUTS.counter(broker.meters());
     this.records = Metric.RETENTION_RECORDS.counter(broker.meters());
     this.bytes = Metric.RETENTION_BYTES.counter(broker.meters());
   }
 
-  /** Begins to take turns, until the broker's timers end. */
+  /** Takes turns until the broker stops. */
   public void start() {
-    try {
-      ScheduledFuture<?> unused =
-          broker
-              .timers()
-              .schedule(
-                  this::turnQuietly,
-                  quietTurns < BUSY_TURNS ? BUSY_TURN_MS : TURN_MS,
-                  TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      LOG.debug("the broker ends", e);
+    duties.start();
+  }
+
+  @Override
+  public void close() {
+    duties.close();
+  }
+
+  private static boolean isPartition(GroupView view) {
+    return view.groupId() >= MetadataImage.FIRST_PARTITION_RAFT_GROUP;
+  }
+
+  private LogTrims logOf(long raftGroupId) {
+    return partitions.get(raftGroupId).trims();
+  }
+
+  /** Gives the reads of one turn to the read pool, and starts no turn while they run. */
+  private final class Owner implements LeaderDuties.Owner<Trimmer> {
+    @Override
+    public long intervalMs() {
+      return quietTurns < BUSY_TURNS ? BUSY_TURN_MS : TURN_MS;
+    }
+
+    @Override
+    public @Nullable Trimmer open(GroupView view) {
+      return isPartition(view) ? new Trimmer(view.groupId()) : null;
+    }
+
+    @Override
+    public boolean beginTurn() {
+      return !reading;
+    }
+
+    @Override
+    public void endTurn(List<GroupView> visited) {
+      for (GroupView view : visited) {
+        // A follower caches its first batch too, when it is asked for its size.
+        if (!view.leads() && isPartition(view)) {
+          logOf(view.groupId()).forget();
+        }
+      }
+      quietTurns++;
+      if (!dueReads.isEmpty()) {
+        quietTurns = 0;
+        List<Runnable> reads = List.copyOf(dueReads);
+        dueReads.clear();
+        read(reads);
+      }
+    }
+
+    private void read(List<Runnable> reads) {
+      reading = true;
+      Runnable task =
+          () -> {
+            try {
+              reads.forEach(Runnable::run);
+            } finally {
+              reading = false;
+            }
+          };
+      if (!broker.readPool().maybeRun(task)) {
+        reading = false; // readers come first
+      }
     }
   }
 
-  private void turnQuietly() {
-    try {
-      turn();
-    } catch (RuntimeException e) {
-      LOG.error("retention failed", e);
-    }
-    start();
-  }
+  /** Trims one partition in one term. Only one turn, including its reads, uses it at a time. */
+  private final class Trimmer implements LeaderDuties.Duty {
+    private final long raftGroupId;
+    private @Nullable Cooldown cooldown;
 
-  private void turn() {
-    if (broker.isStopping()) {
-      return;
+    Trimmer(long raftGroupId) {
+      this.raftGroupId = raftGroupId;
     }
-    if (reading) {
-      return;
-    }
-    MetadataImage image = broker.image();
-    List<GroupView> due = new ArrayList<>();
-    for (GroupView view : sweep.next(List.of())) {
-      if (view.groupId() < MetadataImage.FIRST_PARTITION_RAFT_GROUP) {
-        continue;
-      }
-      PartitionOfTopic partition = image.partitionOf(view.groupId());
-      LogTrims log = logOf(view);
-      if (partition == null || !view.leads()) {
-        log.forget();
-        cooldowns.remove(view.groupId());
-        continue;
-      }
-      log.removeUnreadable(view);
-      if (due.size() < READ_MAX && isDue(view, partition)) {
-        due.add(view);
-      }
-    }
-    quietTurns++;
-    if (!due.isEmpty()) {
-      quietTurns = 0;
-      read(image, due);
-    }
-  }
 
-  /** Whether its log has to be read. No read, no lock: asked of every partition all the time. */
-  private boolean isDue(GroupView view, PartitionOfTopic partition) {
-    Cooldown cooldown = cooldowns.get(view.groupId());
-    boolean isCoolingDown = cooldown != null && cooldown.untilNanos() - broker.nanoTime() > 0;
-    if (cooldown != null && cooldown.failed() && isCoolingDown) {
+    @Override
+    public void turn(GroupView view) {
+      PartitionOfTopic partition = broker.image().partitionOf(raftGroupId);
+      if (partition == null) {
+        return;
+      }
+      logOf(raftGroupId).removeUnreadable(view);
+      if (dueReads.size() < READ_MAX && isDue(view, partition)) {
+        dueReads.add(() -> trimQuietly(view, partition));
+      }
+    }
+
+    /** A trim can wait for the rotation, and wakes its partition. */
+    @Override
+    public boolean hasWork() {
       return false;
     }
-    LogTrims log = logOf(view);
-    if (view.logStartOffset() == view.highWatermark()) {
-      return !log.trimsInTwoSteps()
-          && TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex());
-    }
-    LoggedBatch first = log.knownFirst(view);
-    if (first == null) {
-      return true;
-    }
-    RetentionLimits limits = RetentionLimits.of(partition.topic().config());
-    RetentionLimits.LogEnd end = log.end(view, limits);
-    return (isCoolingDown ? limits.withSlack() : limits).isOutside(first, end)
-        && !holds.of(partition).keeps(first, end)
-        && view.logStartOffset() < partitions.get(view.groupId()).stableEnd(view);
-  }
 
-  private void read(MetadataImage image, List<GroupView> due) {
-    reading = true;
-    Runnable task =
-        () -> {
-          try {
-            due.forEach(view -> trimQuietly(image, view));
-          } finally {
-            reading = false;
-          }
-        };
-    if (!broker.readPool().maybeRun(task)) {
-      reading = false; // readers come first
+    @Override
+    public void close() {
+      logOf(raftGroupId).forget();
     }
-  }
 
-  private void trimQuietly(MetadataImage image, GroupView view) {
-    try {
-      PartitionOfTopic partition = image.partitionOf(view.groupId());
-      if (partition != null && !broker.isStopping()) {
-        trim(view, partition);
+    /** Whether its log has to be read. No read, no lock: asked of every partition all the time. */
+    private boolean isDue(GroupView view, PartitionOfTopic partition) {
+      boolean isCoolingDown = cooldown != null && cooldown.untilNanos() - broker.nanoTime() > 0;
+      if (cooldown != null && cooldown.failed() && isCoolingDown) {
+        return false;
       }
-    } catch (BrokerException e) {
-      LOG.debug("Raft group {} lacks a segment, and is trimmed later", view.groupId(), e);
-    } catch (StoreException e) {
-      if (e.reason() != StoreException.Reason.NOT_FOUND) {
-        broker.raft().report(view.groupId(), e);
-        cooldown(view, true);
-        LOG.error("Raft group {} cannot be read, and is not trimmed", view.groupId(), e);
+      LogTrims log = logOf(raftGroupId);
+      if (view.logStartOffset() == view.highWatermark()) {
+        return !log.trimsInTwoSteps()
+            && TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex());
+      }
+      LoggedBatch first = log.knownFirst(view);
+      if (first == null) {
+        return true;
+      }
+      RetentionLimits limits = RetentionLimits.of(partition.topic().config());
+      RetentionLimits.LogEnd end = log.end(view, limits);
+      return (isCoolingDown ? limits.withSlack() : limits).isOutside(first, end)
+          && !holds.of(partition).keeps(first, end)
+          && view.logStartOffset() < partitions.get(raftGroupId).stableEnd(view);
+    }
+
+    private void trimQuietly(GroupView view, PartitionOfTopic partition) {
+      try {
+        if (!broker.isStopping()) {
+          trim(view, partition);
+        }
+      } catch (BrokerException e) {
+        LOG.debug("Raft group {} lacks a segment, and is trimmed later", raftGroupId, e);
+      } catch (StoreException e) {
+        if (e.reason() != StoreException.Reason.NOT_FOUND) {
+          broker.raft().report(raftGroupId, e);
+          coolDown(true);
+          LOG.error("Raft group {} cannot be read, and is not trimmed", raftGroupId, e);
+        }
       }
     }
-  }
 
-  private void trim(GroupView view, PartitionOfTopic partition) {
-    LogTrims log = logOf(view);
-    LoggedBatch first = log.first(view);
-    if (first != null && !isDue(view, partition)) {
-      return; // It was due only because its first batch was unknown.
+    private void trim(GroupView view, PartitionOfTopic partition) {
+      LogTrims log = logOf(raftGroupId);
+      LoggedBatch first = log.first(view);
+      if (first != null && !isDue(view, partition)) {
+        return; // It was due only because its first batch was unknown.
+      }
+      RetentionLimits limits = RetentionLimits.of(partition.topic().config());
+      TrimPoint trim = log.beyond(view, limits, holds.of(partition));
+      if (trim.isNothing()) {
+        return;
+      }
+      log.trim(trim);
+      coolDown(false);
+      trims.increment();
+      records.increment((double) trim.records());
+      bytes.increment((double) trim.bytes());
+      LOG.debug("Raft group {} is trimmed to {}", raftGroupId, trim);
     }
-    RetentionLimits limits = RetentionLimits.of(partition.topic().config());
-    TrimPoint trim = log.beyond(view, limits, holds.of(partition));
-    if (trim.isNothing()) {
-      return;
+
+    private void coolDown(boolean failed) {
+      cooldown = new Cooldown(broker.nanoTime() + COOLDOWN_NANOS, failed);
     }
-    log.trim(trim);
-    cooldown(view, false);
-    trims.increment();
-    records.increment((double) trim.records());
-    bytes.increment((double) trim.bytes());
-    LOG.debug("Raft group {} is trimmed to {}", view.groupId(), trim);
-  }
-
-  private LogTrims logOf(GroupView view) {
-    return partitions.get(view.groupId()).trims();
-  }
-
-  private void cooldown(GroupView view, boolean failed) {
-    cooldowns.put(view.groupId(), new Cooldown(broker.nanoTime() + COOLDOWN_NANOS, failed));
   }
 }
