@@ -55,6 +55,7 @@ public final class BrokerServices implements AutoCloseable {
   private final TransactionServices transactions;
   private final QueueServices queues;
   private final RetentionLoop retention;
+  private final SegmentJobs segments;
   private final AccessGate gate;
   private final List<ServerServiceDefinition> forClients;
   private final List<ServerServiceDefinition> forBrokers;
@@ -95,7 +96,8 @@ public final class BrokerServices implements AutoCloseable {
             .withQueues(queues::oldestOffset);
     retention = new RetentionLoop(running, running.partitions(), holds);
     retention.start();
-    CompactionCalls compaction = startSegments(config, running, leaders, holds);
+    segments = startSegments(config, running, leaders, holds);
+    CompactionCalls compaction = new CompactionCalls(leaders, segments);
     List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming, compaction));
     TopicServiceImpl topics =
         new TopicServiceImpl(
@@ -144,7 +146,7 @@ public final class BrokerServices implements AutoCloseable {
     return service -> partitions == 0 ? service : ServerInterceptors.intercept(service, firstUse);
   }
 
-  private static CompactionCalls startSegments(
+  private static SegmentJobs startSegments(
       BrokerConfig config, RunningBroker running, Leaders leaders, GroupHolds holds) {
     var allowance =
         new SegmentWork.Allowance(
@@ -159,7 +161,7 @@ public final class BrokerServices implements AutoCloseable {
             new SegmentWork(leaders, running.partitions(), running.segmentThread(), allowance),
             holds);
     jobs.start();
-    return new CompactionCalls(leaders, jobs);
+    return jobs;
   }
 
   private static ControlParts controlParts(BrokerConfig config, RunningBroker running) {
@@ -241,5 +243,6 @@ public final class BrokerServices implements AutoCloseable {
     data.close();
     transactions.close();
     retention.close();
+    segments.close();
   }
 }

@@ -7,8 +7,10 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.retention.GroupHolds;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.ReplicaSweep;
+import dev.almadia.broker.routing.LeaderDuties;
+import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.CompactPartitionResponse;
@@ -16,18 +18,16 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the partitions of a {@link ReplicaSweep} every second, and starts the work on their
- * segments. The next leader needs none of this state. Public methods may be called on any thread.
+ * Starts the work on segments every second: a {@link LedPartition} is the duty of each leader, and
+ * {@link SegmentCopies} looks at the files of all replicas. The next leader needs none of this
+ * state. Public methods may be called on any thread.
  */
-public final class SegmentJobs {
-  private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
+public final class SegmentJobs implements AutoCloseable {
+  private static final long TURN_MS = 1_000;
 
   final SegmentWork work;
   final SegmentBuilds builds;
@@ -39,16 +39,15 @@ public final class SegmentJobs {
   final SegmentWork.Turns passes;
   private final BrokerContext broker;
   private final SegmentCopies copies;
-  private final Map<Long, LedPartition> led = new TreeMap<>();
-  private final ReplicaSweep sweep;
-
-  /** The partitions that had work to do in the last turn. */
-  private Set<Long> unfinished = new TreeSet<>();
+  private final LeaderDuties<Duty> duties;
 
   /** The logged bytes of the last turn's partitions. */
   private Map<Long, Long> loggedBytes = Map.of();
 
-  private long revision;
+  // The most that a partition of this turn is late.
+  private long turnLateMs;
+  private long turnUploadLateMs;
+
   private long turnNanos;
   private double journalLoad;
 
@@ -60,7 +59,7 @@ public final class SegmentJobs {
     this.work = work;
     this.broker = work.broker;
     this.holds = holds;
-    this.sweep = new ReplicaSweep(broker.raft());
+    this.duties = new LeaderDuties<>(broker, work.thread, new Owner());
     this.builds = new SegmentBuilds(work);
     this.copies = new SegmentCopies(work, builds);
     this.writes = work.new Turns(1);
@@ -73,14 +72,15 @@ public final class SegmentJobs {
     }
   }
 
-  /** Begins to take turns, until the broker ends. */
+  /** Takes turns until the broker stops. */
   public void start() {
-    work.after(
-        TURN_NANOS,
-        () -> {
-          start();
-          turn();
-        });
+    duties.start();
+  }
+
+  /** Closes the duties, after the thread of the segments has ended. */
+  @Override
+  public void close() {
+    duties.close();
   }
 
   public SegmentCopies copies() {
@@ -91,8 +91,10 @@ public final class SegmentJobs {
   public CompletableFuture<CompactPartitionResponse> compact(GroupView view) {
     return work.start(
         () -> {
-          unfinished.add(view.groupId());
-          return of(view).compact(work.partitions.get(view.groupId()).stableEnd(view));
+          Duty duty = duties.find(view.groupId());
+          return duty == null
+              ? Async.refused(LeaderReads.noLeader(broker, view.groupId()))
+              : duty.led.compact(work.partitions.get(view.groupId()).stableEnd(view));
         });
   }
 
@@ -101,74 +103,11 @@ public final class SegmentJobs {
     return journalLoad;
   }
 
-  private LedPartition of(GroupView view) {
-    LedPartition known = led.get(view.groupId());
-    if (known != null && known.term >= view.term()) {
-      return known;
-    }
-    if (known != null) {
-      known.close();
-    }
-    LedPartition fresh = new LedPartition(this, work.partitions.get(view.groupId()), view.term());
-    led.put(view.groupId(), fresh);
-    return fresh;
-  }
-
-  private void turn() {
-    MetadataImage image = broker.image();
-    if (broker.isStopping() || !Features.isUsed(Feature.SEGMENTS, image)) {
-      return;
-    }
-    closeEnded(image);
-    List<Partition> listing = new ArrayList<>();
-    Map<Long, Long> logged = new HashMap<>();
-    List<GroupView> views = sweep.next(unfinished);
-    unfinished = new TreeSet<>();
-    long latestMs = 0;
-    long latestUploadMs = 0;
-    for (GroupView view : views) {
-      MetadataImage.PartitionOfTopic placed = image.partitionOf(view.groupId());
-      if (placed == null || !work.partitions.isOpen(view.groupId())) {
-        continue;
-      }
-      Partition partition = work.partitions.get(view.groupId());
-      logged.put(view.groupId(), partition.loggedBytes());
-      if (!partition.segments().list().isEmpty()) {
-        listing.add(partition);
-      }
-      if (view.leads()) {
-        LedPartition leading = of(view);
-        SegmentReport progress = leading.turn(view, placed);
-        latestMs = Math.max(latestMs, progress.getLateMs());
-        latestUploadMs = Math.max(latestUploadMs, progress.getUploadLateMs());
-        if (leading.hasWork()) {
-          unfinished.add(view.groupId());
-        }
-      } else {
-        close(view.groupId());
-      }
-    }
-    lateMs = latestMs;
-    uploadLateMs = latestUploadMs;
-    measureJournal(logged);
-    unfinished.addAll(copies.turn(listing));
-  }
-
-  /** A sweep does not show replicas that are gone. */
-  private void closeEnded(MetadataImage image) {
-    List.copyOf(image.revision() == revision ? unfinished : led.keySet()).stream()
-        .filter(
-            raftGroupId ->
-                !work.partitions.isOpen(raftGroupId) || broker.raft().view(raftGroupId) == null)
-        .forEach(this::close);
-    revision = image.revision();
-  }
-
-  private void close(long raftGroupId) {
-    LedPartition ended = led.remove(raftGroupId);
-    if (ended != null) {
-      ended.close();
-    }
+  /** Null unless the metadata has the partition, and its replica is open here. */
+  private MetadataImage.@Nullable PartitionOfTopic placed(GroupView view) {
+    return work.partitions.isOpen(view.groupId())
+        ? broker.image().partitionOf(view.groupId())
+        : null;
   }
 
   private void measureJournal(Map<Long, Long> logged) {
@@ -182,5 +121,71 @@ public final class SegmentJobs {
     journalLoad = rate == 0 ? 0 : bytes * 1e9 / Math.max(1, nowNanos - turnNanos) / rate;
     loggedBytes = logged;
     turnNanos = nowNanos;
+  }
+
+  private final class Owner implements LeaderDuties.Owner<Duty> {
+    @Override
+    public long intervalMs() {
+      return TURN_MS;
+    }
+
+    @Override
+    public @Nullable Duty open(GroupView view) {
+      return placed(view) == null ? null : new Duty(view);
+    }
+
+    @Override
+    public boolean beginTurn() {
+      turnLateMs = 0;
+      turnUploadLateMs = 0;
+      return Features.isUsed(Feature.SEGMENTS, broker.image());
+    }
+
+    @Override
+    public void endTurn(List<GroupView> visited) {
+      lateMs = turnLateMs;
+      uploadLateMs = turnUploadLateMs;
+      List<Partition> listing = new ArrayList<>();
+      Map<Long, Long> logged = new HashMap<>();
+      for (GroupView view : visited) {
+        if (placed(view) != null) {
+          Partition partition = work.partitions.get(view.groupId());
+          logged.put(view.groupId(), partition.loggedBytes());
+          if (!partition.segments().list().isEmpty()) {
+            listing.add(partition);
+          }
+        }
+      }
+      measureJournal(logged);
+      duties.visitNext(copies.turn(listing));
+    }
+  }
+
+  private final class Duty implements LeaderDuties.Duty {
+    final LedPartition led;
+
+    Duty(GroupView view) {
+      led = new LedPartition(SegmentJobs.this, work.partitions.get(view.groupId()), view.term());
+    }
+
+    @Override
+    public void turn(GroupView view) {
+      MetadataImage.PartitionOfTopic placed = placed(view);
+      if (placed != null) {
+        SegmentReport progress = led.turn(view, placed);
+        turnLateMs = Math.max(turnLateMs, progress.getLateMs());
+        turnUploadLateMs = Math.max(turnUploadLateMs, progress.getUploadLateMs());
+      }
+    }
+
+    @Override
+    public boolean hasWork() {
+      return led.hasWork();
+    }
+
+    @Override
+    public void close() {
+      led.close();
+    }
   }
 }

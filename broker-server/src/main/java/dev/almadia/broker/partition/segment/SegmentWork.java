@@ -62,9 +62,9 @@ public final class SegmentWork implements Executor {
   final Allowance allowance;
   final Pace steps;
   final Pace copies;
+  final ScheduledExecutorService thread;
   private final Pace yielding;
   private final Forwarder forwarder;
-  private final ScheduledExecutorService thread;
   private boolean isYielding;
 
   public SegmentWork(
