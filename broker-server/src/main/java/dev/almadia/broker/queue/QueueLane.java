@@ -129,13 +129,13 @@ final class QueueLane {
 
   final String group;
   final Partition partition;
+  final long term;
   final QueueReader reader;
   final DeadLetters deadLetters;
 
   private final QueueLanes lanes;
   private final BrokerContext broker;
   private final int number;
-  private final long term;
   private final ReadAhead.Window window;
 
   private final List<Task<?>> tasks = new ArrayList<>();
@@ -449,7 +449,8 @@ final class QueueLane {
     calls.forEach(call -> call.completeExceptionally(new BrokerException(noLeader())));
   }
 
-  private void close() {
+  /** Refuses the calls that wait, and all later ones. */
+  void close() {
     List<CompletableFuture<?>> refused;
     synchronized (this) {
       stepState = StepState.CLOSED;

@@ -12,29 +12,31 @@ import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.PartitionQueues;
 import dev.almadia.broker.partition.log.ReadCursor;
-import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderDuties;
 import dev.almadia.broker.routing.LeaderReads;
-import dev.almadia.broker.routing.ReplicaSweep;
 import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.QueueChange;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.QueueConfig;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a lane for each queue in each partition that this broker leads, and drops the rows of
- * queues that are gone. Any thread; nothing blocks.
+ * queues that are gone. A partition's duty starts its lanes, unless a call comes first. Duties run
+ * on the timer thread; any thread may find a lane. Nothing blocks.
  */
-final class QueueLanes {
+final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(QueueLanes.class);
   static final long TURN_MS = 1_000;
 
@@ -45,7 +47,8 @@ final class QueueLanes {
 
   private static final int CROWDED_OPEN_MAX = 100;
 
-  private record Key(String group, long raftGroupId) {}
+  /** A queue in one partition. */
+  private record Wanted(QueueImage queue, int partition) {}
 
   private record Running(QueueLane lane, AutoCloseable listening) {}
 
@@ -55,9 +58,15 @@ final class QueueLanes {
   final ReadCursor cursor = new ReadCursor.Shared();
 
   private final LocalPartitions partitions;
-  private final ReplicaSweep sweep;
+  private final LeaderDuties<LeaderDuties.Duty> duties;
   private final QueueMeters meters;
-  private final Map<Key, Running> running = new LinkedHashMap<>();
+
+  /** By Raft group, and then by queue group. */
+  private final Map<Long, Map<String, Running>> running = new LinkedHashMap<>();
+
+  // The metadata of this turn, and its queues by Raft group. Timer thread.
+  private MetadataImage turnImage = MetadataImage.EMPTY;
+  private Map<Long, List<Wanted>> wanted = Map.of();
 
   // Set by each turn, read by steps.
   private volatile boolean isCrowded;
@@ -66,13 +75,18 @@ final class QueueLanes {
     this.broker = broker;
     this.partitions = partitions;
     this.transactions = transactions;
-    this.sweep = new ReplicaSweep(broker.raft());
     this.meters = new QueueMeters(broker);
+    this.duties = new LeaderDuties<>(broker, broker.timers(), this);
   }
 
-  /** Takes turns until the broker's timers end. */
+  /** Takes turns until the broker stops. */
   void start() {
-    Async.schedule(broker, this::turn, TURN_MS);
+    duties.start();
+  }
+
+  @Override
+  public void close() {
+    duties.close();
   }
 
   int openMax(QueueConfig config) {
@@ -86,7 +100,7 @@ final class QueueLanes {
     MetadataImage.PartitionOfTopic placed = image.partitionOf(raftGroupId);
     Partition partition = partitions.get(raftGroupId);
     GroupView view = partition.view();
-    if (placed == null || view == null || !leads(view) || image.revision() < name.getRevision()) {
+    if (placed == null || view == null || !view.leads() || image.revision() < name.getRevision()) {
       return Decision.refuse(LeaderReads.noLeader(broker, raftGroupId));
     }
     if (QueueImage.find(image, name.getGroup(), raftGroupId) == null) {
@@ -94,97 +108,150 @@ final class QueueLanes {
     }
     synchronized (this) {
       return Decision.accept(
-          running.computeIfAbsent(
-                  new Key(name.getGroup(), raftGroupId),
-                  key -> {
+          running
+              .computeIfAbsent(raftGroupId, unused -> new LinkedHashMap<>())
+              .computeIfAbsent(
+                  name.getGroup(),
+                  group -> {
                     var lane =
                         new QueueLane(
-                            this,
-                            key.group,
-                            partition,
-                            placed.partition().partition(),
-                            view.term());
+                            this, group, partition, placed.partition().partition(), view.term());
                     return new Running(lane, broker.onViewChange(raftGroupId, lane::advance));
                   })
               .lane);
     }
   }
 
-  private static boolean leads(GroupView view) {
-    return view.leads();
-  }
-
   synchronized void closed(QueueLane lane) {
-    Key key = new Key(lane.group, lane.partition.raftGroupId());
-    Running known = running.get(key);
-    if (known != null && known.lane == lane) {
-      running.remove(key);
-      try {
-        known.listening.close();
-      } catch (Exception e) {
-        LOG.warn("a listener could not be removed", e);
-      }
+    Map<String, Running> lanes = running.get(lane.partition.raftGroupId());
+    Running known = lanes == null ? null : lanes.get(lane.group);
+    if (lanes == null || known == null || known.lane != lane) {
+      return;
+    }
+    lanes.remove(lane.group);
+    if (lanes.isEmpty()) {
+      running.remove(lane.partition.raftGroupId());
+    }
+    try {
+      known.listening.close();
+    } catch (Exception e) {
+      LOG.warn("a listener could not be removed", e);
     }
   }
 
   private synchronized List<QueueLane> all() {
-    return running.values().stream().map(Running::lane).toList();
+    return running.values().stream()
+        .flatMap(lanes -> lanes.values().stream())
+        .map(Running::lane)
+        .toList();
   }
 
-  private void turn() {
-    start();
-    MetadataImage image = broker.image();
-    // The ids of the existing queues, by partition.
-    Map<Long, Set<Long>> ids = new HashMap<>();
-    for (StoredQueueGroup group : image.queueGroups().values()) {
-      QueueImage.of(image, group).forEach(queue -> startLanes(queue, ids));
+  private synchronized List<QueueLane> lanesOf(long raftGroupId) {
+    Map<String, Running> lanes = running.get(raftGroupId);
+    return lanes == null ? List.of() : lanes.values().stream().map(Running::lane).toList();
+  }
+
+  @Override
+  public long intervalMs() {
+    return TURN_MS;
+  }
+
+  @Override
+  public boolean beginTurn() {
+    turnImage = broker.image();
+    wanted = new HashMap<>();
+    for (StoredQueueGroup group : turnImage.queueGroups().values()) {
+      for (QueueImage queue : QueueImage.of(turnImage, group)) {
+        for (PartitionImage partition : queue.topic().partitions()) {
+          wanted
+              .computeIfAbsent(partition.raftGroupId(), unused -> new ArrayList<>())
+              .add(new Wanted(queue, partition.partition()));
+        }
+      }
     }
+    List<Long> local = wanted.keySet().stream().filter(partitions::isOpen).toList();
     isCrowded =
-        ids.keySet().stream()
-                .filter(partitions::isOpen)
+        local.stream()
                 .flatMap(id -> partitions.get(id).queues().applied().values().stream())
                 .mapToLong(QueueState::rowCount)
                 .sum()
             > ROWS_MAX;
-    all().forEach(QueueLane::turn);
+    // A new queue does not wake its partitions.
+    duties.visitNext(local);
+    return true;
+  }
+
+  @Override
+  public LeaderDuties.@Nullable Duty open(GroupView view) {
+    return partitions.isOpen(view.groupId()) ? new Duty(view.groupId(), view.term()) : null;
+  }
+
+  @Override
+  public void endTurn(List<GroupView> visited) {
+    for (QueueLane lane : all()) {
+      // A call may have started the lane of a replica that has gone before it got a duty.
+      if (duties.find(lane.partition.raftGroupId()) == null) {
+        lane.close();
+      }
+    }
     meters.update(all());
-    for (long raftGroupId : sweep.nextLed(List.of())) {
-      if (partitions.isOpen(raftGroupId)
-          && !partitions.get(raftGroupId).queues().applied().isEmpty()) {
-        dropOthers(
-            partitions.get(raftGroupId).queues(),
-            ids.getOrDefault(raftGroupId, Set.of()),
-            image,
-            raftGroupId);
-      }
-    }
   }
 
-  private void startLanes(QueueImage queue, Map<Long, Set<Long>> ids) {
-    for (PartitionImage partition : queue.topic().partitions()) {
-      ids.computeIfAbsent(partition.raftGroupId(), unused -> new HashSet<>())
-          .add(queue.start(partition.partition()).getId());
-      GroupView view = broker.raft().view(partition.raftGroupId());
-      if (view != null && leads(view)) {
-        var unused = find(queue.lane(partition.partition()));
-      }
-    }
-  }
+  /** Looks after the lanes of one partition in one term. */
+  private final class Duty implements LeaderDuties.Duty {
+    private final long raftGroupId;
+    private final long term;
 
-  /**
-   * An id that the metadata has passed and lacks never comes back. The next turn repeats a failed
-   * drop.
-   */
-  private static void dropOthers(
-      PartitionQueues queues, Set<Long> kept, MetadataImage image, long raftGroupId) {
-    List<Long> gone =
-        queues.applied().keySet().stream()
-            .filter(id -> id <= image.revision() && !kept.contains(id))
-            .toList();
-    if (!gone.isEmpty() && image.partitionOf(raftGroupId) != null) {
-      QueueChange drop =
-          QueueChange.newBuilder().setRevision(image.revision()).addAllDroppedIds(gone).build();
-      var unused = queues.change("", (term, table, staging) -> drop);
+    Duty(long raftGroupId, long term) {
+      this.raftGroupId = raftGroupId;
+      this.term = term;
+    }
+
+    @Override
+    public void turn(GroupView view) {
+      List<Wanted> queues = wanted.getOrDefault(raftGroupId, List.of());
+      for (Wanted one : queues) {
+        var unused = find(one.queue.lane(one.partition));
+      }
+      lanesOf(raftGroupId).forEach(QueueLane::turn);
+      dropAllBut(queues);
+    }
+
+    /** Leases end while the partition sleeps. */
+    @Override
+    public boolean hasWork() {
+      return !lanesOf(raftGroupId).isEmpty();
+    }
+
+    /** A call may already have started a lane of a later term, which stays. */
+    @Override
+    public void close() {
+      lanesOf(raftGroupId).stream().filter(lane -> lane.term <= term).forEach(QueueLane::close);
+    }
+
+    /**
+     * An id that the metadata has passed and lacks never comes back. The next turn repeats a failed
+     * drop.
+     */
+    private void dropAllBut(List<Wanted> existing) {
+      PartitionQueues queues = partitions.get(raftGroupId).queues();
+      if (queues.applied().isEmpty() || turnImage.partitionOf(raftGroupId) == null) {
+        return;
+      }
+      long revision = turnImage.revision();
+      Set<Long> kept =
+          existing.stream()
+              .map(one -> one.queue.start(one.partition).getId())
+              .collect(Collectors.toSet());
+      List<Long> gone =
+          queues.applied().keySet().stream()
+              .filter(id -> id <= revision && !kept.contains(id))
+              .toList();
+      if (!gone.isEmpty()) {
+        QueueChange drop =
+            QueueChange.newBuilder().setRevision(revision).addAllDroppedIds(gone).build();
+        var unused = queues.change("", (draftTerm, table, staging) -> drop);
+      }
     }
   }
 }

@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 public final class QueueServices implements KafkaQueueCalls {
   private final Leaders leaders;
   private final LocalPartitions partitions;
+  private final QueueLanes lanes;
   private final LocalLanes local;
   private final LaneCalls calls;
   private final QueueLookup lookup;
@@ -56,7 +57,7 @@ public final class QueueServices implements KafkaQueueCalls {
     this.leaders = leaders;
     this.partitions = parts.partitions();
     BrokerContext broker = leaders.broker();
-    QueueLanes lanes = new QueueLanes(broker, parts.partitions(), transactions);
+    lanes = new QueueLanes(broker, parts.partitions(), transactions);
     local = new LocalLanes(lanes);
     calls = new LaneCalls(leaders, local);
     lookup = new QueueLookup(broker);
@@ -65,6 +66,11 @@ public final class QueueServices implements KafkaQueueCalls {
     admin = new QueueAdmin(parts, lookup, positions);
     reports = new QueueReports(broker, calls, lookup);
     lanes.start();
+  }
+
+  /** Closes the lanes, after the broker's timers have ended. */
+  public void close() {
+    lanes.close();
   }
 
   @Override

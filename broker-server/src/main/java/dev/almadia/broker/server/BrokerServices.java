@@ -244,5 +244,6 @@ public final class BrokerServices implements AutoCloseable {
     transactions.close();
     retention.close();
     segments.close();
+    queues.close();
   }
 }
