@@ -125,9 +125,7 @@ final class ClusterMeters {
     GroupView view = context.raft().view(raftGroupId);
     int leader = view == null ? router.leaderOf(raftGroupId).brokerId() : view.leaderId();
     boolean serves =
-        leader == context.brokerId()
-            ? view != null && view.confirmed()
-            : context.isReachable(leader);
+        leader == context.brokerId() ? view != null && view.leads() : context.isReachable(leader);
     return serves ? leader : 0;
   }
 
@@ -138,7 +136,7 @@ final class ClusterMeters {
         followers -> {
           GroupView view = context.raft().view(partition.raftGroupId());
           return view != null
-              && view.confirmed()
+              && view.leads()
               && InSyncReplicas.count(view, followers) < partition.replicas().size();
         });
   }

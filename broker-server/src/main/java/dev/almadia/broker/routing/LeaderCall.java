@@ -151,7 +151,7 @@ public final class LeaderCall<R> {
   }
 
   private static boolean isNewLeader(GroupView view) {
-    return view.role() == Role.LEADER && !view.confirmed();
+    return view.role() == Role.LEADER && !view.leads();
   }
 
   private static boolean isServed(GroupView view) {

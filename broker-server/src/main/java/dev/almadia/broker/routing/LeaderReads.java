@@ -60,10 +60,6 @@ public final class LeaderReads {
 
   /** The Raft groups that this broker leads and may serve. */
   public static List<Long> ledRaftGroups(BrokerContext broker) {
-    return ledAmong(broker.raft().views());
-  }
-
-  static List<Long> ledAmong(List<GroupView> views) {
-    return views.stream().filter(GroupView::leads).map(GroupView::groupId).toList();
+    return broker.raft().views().stream().filter(GroupView::leads).map(GroupView::groupId).toList();
   }
 }

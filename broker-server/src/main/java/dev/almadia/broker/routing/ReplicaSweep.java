@@ -2,19 +2,16 @@
 package dev.almadia.broker.routing;
 
 import dev.almadia.raft.shard.GroupView;
-import dev.almadia.raft.shard.RaftGroups;
 import java.util.Collection;
-import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 
 /**
- * Chooses the replicas for each turn of a periodic duty: all that are awake, and the sleeping ones
- * in rotation. So a turn's cost does not grow with the number of idle partitions. One thread.
+ * Chooses the replicas for each turn of {@link LeaderDuties}: all that are awake, and the sleeping
+ * ones in rotation. So a turn's cost does not grow with the number of idle partitions. One thread.
  */
-public final class ReplicaSweep {
+final class ReplicaSweep {
   /** A broker with no more replicas than this visits all of them in each turn. */
   static final int ROTATED_PER_TURN = 1_000;
 
@@ -47,22 +44,5 @@ public final class ReplicaSweep {
       ids.add(rotation[next]);
     }
     return ids;
-  }
-
-  public ReplicaSweep(RaftGroups raft) {
-    this(Replicas.of(raft));
-  }
-
-  /** The views for this turn, by id. */
-  public List<GroupView> next(Collection<Long> unfinished) {
-    return next(unfinished, List.of()).stream()
-        .map(replicas::view)
-        .filter(Objects::nonNull)
-        .toList();
-  }
-
-  /** The ids of those among {@link #next} that this broker leads and may serve. */
-  public List<Long> nextLed(Collection<Long> unfinished) {
-    return LeaderReads.ledAmong(next(unfinished));
   }
 }

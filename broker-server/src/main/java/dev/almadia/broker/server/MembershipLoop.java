@@ -177,7 +177,7 @@ final class MembershipLoop implements AutoCloseable {
   private void trimMetadataLog() {
     GroupView view = broker.node().view(MetadataImage.METADATA_GROUP);
     int kept = platform.metadataEntriesKept();
-    if (view != null && view.confirmed() && view.commitIndex() - view.firstIndex() > 2L * kept) {
+    if (view != null && view.leads() && view.commitIndex() - view.firstIndex() > 2L * kept) {
       broker.node().advanceLogStart(MetadataImage.METADATA_GROUP, view.commitIndex() - kept);
     }
   }

@@ -12,6 +12,8 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.routing.LeaderDuties;
+import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.RaftGroups;
 import dev.almadia.raft.store.LogStore;
 import io.grpc.Context;
@@ -125,6 +127,30 @@ class ImportRulesTest {
                             && reads.contains(access.getName()))
                         || (access.getTargetOwner().isAssignableTo(RaftGroups.class)
                             && access.getName().equals("cached"))))
+        .check(MAIN);
+  }
+
+  @Test
+  void onlyLeaderDutiesSweepsTheReplicas() {
+    String sweep = "dev.almadia.broker.routing.ReplicaSweep";
+    assertThat(MAIN.get(sweep).getConstructorCallsToSelf())
+        .extracting(call -> call.getOriginOwner().getName())
+        .containsExactly(LeaderDuties.class.getName());
+  }
+
+  /** {@link GroupView#leads} is the one test for a leader that may serve. */
+  @Test
+  void noClassOfTheBrokerSpellsOutTheTestForAConfirmedLeader() {
+    noClasses()
+        .that()
+        .resideInAPackage("dev.almadia.broker..")
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "it asks whether a view is confirmed",
+                access ->
+                    access.getTargetOwner().isEquivalentTo(GroupView.class)
+                        && access.getName().equals("confirmed")))
         .check(MAIN);
   }
 

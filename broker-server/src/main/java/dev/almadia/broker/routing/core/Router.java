@@ -143,7 +143,7 @@ public final class Router {
   private Route routeRaftGroup(String topic, int partition, long raftGroupId, Hop hop) {
     GroupView view = views.apply(raftGroupId);
     if (view != null && view.role() == Role.LEADER) {
-      return view.confirmed()
+      return view.leads()
           ? new Route.Local(raftGroupId, view.term())
           : new Route.NoLeader(Errors.noLeader(topic, partition));
     }
