@@ -6,7 +6,7 @@ import dev.almadia.raft.core.config.GroupConfig;
 
 /**
  * Checks the invariants of one replica's state and of its changes over time. Tests run it after
- * every step; it is cheap enough to sample in production.
+ * every step.
  */
 public final class RaftInvariants {
   /**
