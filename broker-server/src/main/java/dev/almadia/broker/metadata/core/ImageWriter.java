@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import com.google.protobuf.CodedOutputStream;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.MetadataState;
@@ -13,15 +14,16 @@ import dev.almadia.internal.v1.StoredOperation;
 import dev.almadia.internal.v1.StoredPartition;
 import dev.almadia.internal.v1.StoredTopic;
 import dev.almadia.v1.Topic;
+import java.io.IOException;
 import java.util.TreeMap;
 
 /**
  * Writes an image as a checkpoint, which {@link ImageReader} reads. Equal images give equal bytes.
  */
-final class ImageWriter {
+public final class ImageWriter {
   private ImageWriter() {}
 
-  static byte[] write(MetadataImage image) {
+  public static byte[] write(MetadataImage image) {
     MetadataGroupImage raftGroup = image.metadataGroup();
     MetadataState.Builder state =
         MetadataState.newBuilder()
@@ -52,7 +54,20 @@ final class ImageWriter {
                             BrokerRegistration.newBuilder()
                                 .setBrokerId(broker)
                                 .setIncarnation(disk))));
-    return state.build().toByteArray();
+    return withSortedMaps(state.build());
+  }
+
+  /** Protobuf otherwise writes a map, such as a queue group's Kafka configs, as it was filled. */
+  private static byte[] withSortedMaps(MetadataState state) {
+    byte[] bytes = new byte[state.getSerializedSize()];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    out.useDeterministicSerialization();
+    try {
+      state.writeTo(out);
+    } catch (IOException e) {
+      throw new IllegalStateException("the array has the size of the message", e);
+    }
+    return bytes;
   }
 
   private static StoredBroker.Builder broker(BrokerImage broker) {

@@ -20,6 +20,7 @@ public final class Checkpoints {
     MetadataImage image = atNewestLevel(any);
     MetadataImage read = ImageReader.read(ImageWriter.write(image));
     assertThat(ImageHash.of(read)).isEqualTo(ImageHash.of(image));
+    assertThat(ImageWriter.write(read)).isEqualTo(ImageWriter.write(image));
     assertThat(
             List.of(
                 read.brokers(),

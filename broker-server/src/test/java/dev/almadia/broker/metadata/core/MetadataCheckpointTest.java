@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.internal.v1.MetadataState;
+import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.raft.core.NewerVersionException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,25 @@ class MetadataCheckpointTest {
 
     assertThat(revisions).containsExactly(0L, newer.revision());
     assertThat(machine.checkpoint()).isEqualTo(ImageWriter.write(newer));
+  }
+
+  @Test
+  void equalImagesGiveEqualBytesInWhateverOrderTheirMapsWereFilled() {
+    MetadataImage one = withKafkaConfigs("a", "b");
+    MetadataImage other = withKafkaConfigs("b", "a");
+
+    assertThat(one).isEqualTo(other);
+    assertThat(ImageWriter.write(one)).isEqualTo(ImageWriter.write(other));
+  }
+
+  private MetadataImage withKafkaConfigs(String... names) {
+    StoredQueueGroup.Builder group = StoredQueueGroup.newBuilder().setGroup("mail");
+    for (String name : names) {
+      group.getConfigBuilder().putKafkaConfigs(name, "1");
+    }
+    ImageEdit edit = new ImageEdit(newer, newer.revision() + 1, 0);
+    edit.queueGroups().put("mail", group.build());
+    return edit.build();
   }
 
   @Test

@@ -61,7 +61,7 @@ public final class Invariants {
   private final List<Acknowledged> unseen = new ArrayList<>();
   private final Ledgers ledgers = new Ledgers();
   private final Map<Integer, Map<Long, Seen>> seen = new TreeMap<>();
-  private final Map<Long, String> images = new TreeMap<>();
+  private final ImageChecks images;
   private final MemberChecks members;
   private final DurabilityChecks promises;
   private final SegmentChecks segments;
@@ -80,6 +80,7 @@ public final class Invariants {
     this.segments = new SegmentChecks(violations);
     this.queues = new QueueTableChecks(violations);
     this.violations = violations;
+    this.images = new ImageChecks(violations);
     this.mayLag = mayLag;
     this.members = new MemberChecks(violations);
     this.promises = new DurabilityChecks(violations, ledgers);
@@ -431,15 +432,9 @@ public final class Invariants {
     unseen.clear();
   }
 
-  /** A broker applied metadata up to this revision. */
-  public void imageApplied(int brokerId, long revision, String hash) {
-    String other = images.putIfAbsent(revision, hash);
-    if (other != null && !other.equals(hash)) {
-      violations.add(
-          "G5",
-          "metadata are equal at equal revision",
-          "broker " + brokerId + " has another image at revision " + revision);
-    }
+  /** A broker applied metadata, or restored them from a checkpoint. */
+  public void imageApplied(int brokerId, MetadataImage image) {
+    images.applied(brokerId, image);
   }
 
   /** Marks a Raft group as deleted, so that removing its data is no violation. */

@@ -5,7 +5,6 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.config.KafkaConfig;
 import dev.almadia.broker.config.SecurityConfig;
-import dev.almadia.broker.metadata.core.ImageHash;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.MetadataListener;
@@ -548,7 +547,7 @@ public final class SimBroker implements BrokerWatch {
   private final class ImageWatcher implements MetadataListener {
     @Override
     public void imageChanged(MetadataImage before, MetadataImage after) {
-      world.invariants().imageApplied(id, after.revision(), ImageHash.of(after));
+      world.invariants().imageApplied(id, after);
       world.invariants().queues().imageApplied(after);
       for (TopicImage topic : after.topics().values()) {
         for (PartitionImage partition : topic.partitions()) {

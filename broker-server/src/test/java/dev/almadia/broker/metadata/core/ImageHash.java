@@ -17,7 +17,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Hash of a metadata image: brokers at the same revision must show the same one. */
+/**
+ * The hash of a metadata image that the releases recorded with their logs. It must not change, so
+ * it lacks newer parts of an image, such as passwords and ACLs.
+ */
 public final class ImageHash {
   private final MessageDigest digest;
 
@@ -29,7 +32,7 @@ public final class ImageHash {
     }
   }
 
-  /** SHA-256 over everything in the image, hexadecimal. */
+  /** SHA-256, hexadecimal. */
   public static String of(MetadataImage image) {
     ImageHash hash = new ImageHash();
     hash.add(image.revision()).add(image.clusterId()).add(image.nextRaftGroupId());
