@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import textwrap
 import time
-from typing import Iterable, NamedTuple
+from typing import Iterable, Iterator, NamedTuple
 
 INCONCLUSIVE_EXIT_CODE = 11
 # A part that is asked to end stops its brokers, and removes its mounts and networks.
@@ -27,6 +27,7 @@ class Verdict(enum.Enum):
     PASSED = "passed"
     FAILED = "FAILED"
     INCONCLUSIVE = "inconclusive"
+    PASSED_EARLIER = "passed earlier"
 
 
 class Outcome(NamedTuple):
@@ -39,28 +40,43 @@ class Outcome(NamedTuple):
         return Outcome(Verdict.INCONCLUSIVE, 0, "not run to its end")
 
 
-def run_part(command: list[str], logs: pathlib.Path, seconds_max: float) -> Outcome:
-    """The part gets a temporary directory of its own, $TMPDIR. If the part does not pass, its logs are kept."""
+def run_part(command: list[str], logs: pathlib.Path, seconds_max: float, held: tuple[int, ...] = ()) -> Outcome:
+    """The part gets a temporary directory of its own, $TMPDIR, and the `held` descriptors. If it does not pass, its logs are kept."""
     shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True)
     started = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="almadia-", ignore_cleanup_errors=True) as data, open(logs / "output.log", "wb") as output:
         words = [word.replace("$TMPDIR", data) for word in command]
-        process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                   env={**os.environ, "TMPDIR": data}, start_new_session=True)
-        try:
-            code = process.wait(timeout=seconds_max)
-            verdict = {0: Verdict.PASSED, INCONCLUSIVE_EXIT_CODE: Verdict.INCONCLUSIVE}.get(code, Verdict.FAILED)
-            summary = summary_of(logs / "output.log", verdict) or f"exit code {code}"
-        except subprocess.TimeoutExpired:
-            verdict, summary = Verdict.FAILED, f"stopped after the limit of {seconds_max / 60:g} minutes"
-        finally:
-            stop(process)
+        with contextlib.ExitStack() as running:
+            with interrupts_deferred():
+                process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                                           env={**os.environ, "TMPDIR": data}, start_new_session=True, pass_fds=held)
+                running.callback(stop, process)
+            try:
+                code = process.wait(timeout=seconds_max)
+                verdict = {0: Verdict.PASSED, INCONCLUSIVE_EXIT_CODE: Verdict.INCONCLUSIVE}.get(code, Verdict.FAILED)
+                summary = summary_of(logs / "output.log", verdict) or f"exit code {code}"
+            except subprocess.TimeoutExpired:
+                verdict, summary = Verdict.FAILED, f"stopped after the limit of {seconds_max / 60:g} minutes"
         if verdict != Verdict.PASSED:
             keep_logs(pathlib.Path(data), logs)
     if os.path.exists(data):
         verdict, summary = Verdict.FAILED, f"{data} could not be removed; {summary}"
     return Outcome(verdict, time.monotonic() - started, summary)
+
+
+@contextlib.contextmanager
+def interrupts_deferred() -> Iterator[None]:
+    """An interrupt inside Popen would leave a part running that nobody stops."""
+    caught: list[int] = []
+    handlers = {each: signal.signal(each, lambda number, _: caught.append(number)) for each in (signal.SIGINT, signal.SIGTERM)}
+    try:
+        yield
+    finally:
+        for each, handler in handlers.items():
+            signal.signal(each, handler)
+        if caught:
+            signal.raise_signal(caught[0])
 
 
 def stop(process: "subprocess.Popen[bytes]") -> None:
@@ -94,12 +110,14 @@ def summary_of(output: pathlib.Path, verdict: Verdict) -> str:
     return textwrap.shorten("".join(failures[:1] or lines[-1:]), SUMMARY_CHARACTERS_MAX)
 
 
-def table(outcomes: dict[str, Outcome]) -> str:
+def table(outcomes: dict[str, Outcome], seeds: dict[str, int]) -> str:
     width = max(map(len, [*outcomes, "PART"]))
-    rows = [f"{name:{width}}  {each.verdict.value:12}  {each.seconds / 60:7.1f}  {each.summary}" for name, each in outcomes.items()]
-    counts = ", ".join(f"{sum(each.verdict == verdict for each in outcomes.values())} {verdict.name.lower()}" for verdict in Verdict)
-    minutes = sum(each.seconds for each in outcomes.values()) / 60
-    return "\n".join([f"{'PART':{width}}  {'RESULT':12}  MINUTES  SUMMARY", *rows, "", f"{counts}, in {minutes:.0f} minutes"])
+    rows = [f"{name:{width}}  {each.verdict.value:14}  {seeds[name]:10}  {each.seconds / 60:7.1f}  {each.summary}"
+            for name, each in outcomes.items()]
+    counts = ", ".join(f"{sum(each.verdict == verdict for each in outcomes.values())} {verdict.value.lower()}" for verdict in Verdict)
+    minutes = sum(each.seconds for each in outcomes.values() if each.verdict != Verdict.PASSED_EARLIER) / 60
+    head = f"{'PART':{width}}  {'RESULT':14}  {'SEED':>10}  MINUTES  SUMMARY"
+    return "\n".join([head, *rows, "", f"{counts}; the parts of this run took {minutes:.0f} minutes"])
 
 
 def exit_code(outcomes: Iterable[Outcome]) -> int:

@@ -7,6 +7,7 @@ import tempfile
 import unittest
 
 from parts import Outcome, Verdict, exit_code, run_part, table
+from test_resume import ResumeTest, TimeLeftTest  # noqa: F401  (unittest runs what is imported)
 
 HANG_SECONDS = 120
 
@@ -51,13 +52,15 @@ class PartsTest(unittest.TestCase):
     def test_a_process_that_its_part_left_may_clean_up(self) -> None:
         ready, cleaned = self.folder / "ready", self.folder / "cleaned"
         os.mkfifo(ready)
-        self.run_shell(f"(trap 'touch {cleaned}; exit' TERM; sleep {HANG_SECONDS} & echo >{ready}; wait) & read line <{ready}")
+        # A child of the shell would lose a signal that comes before it has dropped the trap.
+        sleeper = f"sh -c 'echo >{ready}; exec sleep {HANG_SECONDS}'"
+        self.run_shell(f"(trap 'touch {cleaned}; exit' TERM; {sleeper} & wait) & read line <{ready}")
         self.assertTrue(cleaned.exists())
 
     def test_a_run_with_an_inconclusive_part_has_not_passed(self) -> None:
         passed, failed = Outcome(Verdict.PASSED, 60, "ok"), Outcome(Verdict.FAILED, 60, "no")
         self.assertEqual([exit_code(run) for run in ([passed], [passed, Outcome.not_run()], [Outcome.not_run(), failed])], [0, 11, 1])
-        self.assertIn("1 passed, 0 failed, 1 inconclusive", table({"a": passed, "b": Outcome.not_run()}))
+        self.assertIn("1 passed, 0 failed, 1 inconclusive", table({"a": passed, "b": Outcome.not_run()}, {"a": 1, "b": 1}))
 
 
 if __name__ == "__main__":
