@@ -354,10 +354,30 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "1"}
             exp_annotations:
-              summary: "An open transaction keeps 1 from freeing disk space"
+              summary: "An open transaction on 1 holds readers back or keeps disk space in use"
               explain: TRANSACTION_LONG_RUNNING
               runbook: docs/operations.md#transaction_long_running
       - {alertname: AlmadiaTransactionLongRunning, eval_time: 8m}
+
+  - name: a Kafka transaction stays open, and later a staged one too; another broker has short ones
+    interval: 1m
+    input_series:
+      - {series: 'almadia_transaction_oldest_kafka_seconds{instance="1"}', values: 0+60x9 0}
+      - {series: 'almadia_transaction_oldest_staged_seconds{instance="1"}', values: 0 0 0+60x7 0}
+      - {series: 'almadia_transaction_oldest_kafka_seconds{instance="2"}', values: 2+0x10}
+    alert_rule_test:
+      - {alertname: AlmadiaTransactionLongRunning, eval_time: 6m}
+      - &long-running
+        alertname: AlmadiaTransactionLongRunning
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1"}
+            exp_annotations:
+              summary: "An open transaction on 1 holds readers back or keeps disk space in use"
+              explain: TRANSACTION_LONG_RUNNING
+              runbook: docs/operations.md#transaction_long_running
+      - {<<: *long-running, eval_time: 8m}
+      - {alertname: AlmadiaTransactionLongRunning, eval_time: 10m}
 
   - name: one release waits for minutes, others for seconds
     interval: 1m

@@ -193,11 +193,11 @@ groups:
           runbook: docs/operations.md#queue_records_lost
 
       - alert: AlmadiaTransactionLongRunning
-        expr: almadia_transaction_oldest_staged_seconds > 300
+        expr: almadia_transaction_oldest_staged_seconds > 300 or almadia_transaction_oldest_kafka_seconds > 300
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "An open transaction keeps {{ $labels.instance }} from freeing disk space"
+          summary: "An open transaction on {{ $labels.instance }} holds readers back or keeps disk space in use"
           explain: TRANSACTION_LONG_RUNNING
           runbook: docs/operations.md#transaction_long_running
 

@@ -14,7 +14,7 @@ import tempfile
 import time
 
 from alert_traffic import Client, repeating
-from cluster import ALMADIA, TOP, Cluster, Failed, demand, wait_until
+from cluster import ALMADIA, TOP, Cluster, Failed, demand, free_ports, wait_until
 from prometheus import RULES, Prometheus, promtool
 from relays import Relays
 
@@ -35,6 +35,7 @@ def alerts(cluster: Cluster, args: argparse.Namespace) -> str:
         certs(cluster, "init")
         cluster.flags += ["--certs", str(cluster.directory / "certs/broker-all"), "--insecure"]
         cluster.flags += ["--set", f"object-store=file:{cluster.directory / 'objects'}"]
+        kafka = add_kafka_ports(cluster)
         cluster.start()
         promtool("check", "rules", "--lint-fatal", str(RULES))
         promtool("test", "rules", str(RULES.with_name("alerts-test.yaml")))
@@ -47,12 +48,15 @@ def alerts(cluster: Cluster, args: argparse.Namespace) -> str:
         stack.enter_context(repeating(client.order, 0.1))
         prometheus = Prometheus(cluster)
         queries = dashboard_queries() + alert_queries(prometheus)
+        if args.quick:
+            open_kafka_transaction(cluster, kafka)
+            queries.append("almadia_transaction_oldest_kafka_seconds > 0")
         await_data(prometheus, queries)
         for broker in cluster.ids:
             promtool("check", "metrics", page=Client(cluster, broker).metrics())
         result = f"promtool takes 3 pages, {len(prometheus.codes)} rules and their tests; {len(queries)} queries find data"
         if not args.quick:
-            Faults(cluster, prometheus, relays).run()
+            Faults(cluster, prometheus, relays).run(kafka)
             result += "; each alert was silent until its fault, and then fired"
     return result
 
@@ -61,6 +65,29 @@ def certs(cluster: Cluster, command: str, *options: str) -> None:
     brokers = "--brokers" if command == "init" else "--broker"
     subprocess.run([ALMADIA, "certs", command, brokers, "all=127.0.0.1", "--dir", cluster.directory / "certs", *options],
                    capture_output=True, check=True, timeout=120)
+
+
+def add_kafka_ports(cluster: Cluster) -> str:
+    """Returns the address of one."""
+    taken = {*cluster.public.values(), *cluster.internal.values(), *cluster.http.values()}
+    addresses = [f"127.0.0.1:{port}" for port in free_ports(len(taken) + len(cluster.ids)) if port not in taken]
+    for broker, address in zip(cluster.ids, addresses):
+        cluster.environments[broker] = {**cluster.environments.get(broker, os.environ), "ALMADIA_KAFKA_LISTEN": address}
+    return addresses[0]
+
+
+def open_kafka_transaction(cluster: Cluster, kafka: str) -> subprocess.Popen[bytes]:
+    """kcat writes to the topic `held`, and commits when its input ends."""
+    Client(cluster, 1).create("held")
+    with open(cluster.directory / "kcat.log", "wb") as log:
+        producer = subprocess.Popen(["kcat", "-b", kafka, "-m", "60", "-P", "-t", "held", "-X", "transactional.id=slow",
+                                     "-X", "transaction.timeout.ms=600000"], stdin=subprocess.PIPE, stdout=log, stderr=log)
+    cluster.helpers.append(producer)
+    assert producer.stdin
+    # kcat waits until a block of its input is full.
+    producer.stdin.write(b"order\n" * 1_000)
+    producer.stdin.flush()
+    return producer
 
 
 def dashboard_queries() -> list[str]:
@@ -116,7 +143,8 @@ class Faults:
         self.began = time.monotonic()
         self.caused: set[str] = set()
 
-    def run(self) -> None:
+    def run(self, kafka: str) -> None:
+        self.hold_readers(kafka)
         self.client.create("single", partitions=3, replicas=1)
         self.client.create("archive")
         archived = [os.urandom(512 << 10) for _ in range(24)]
@@ -130,6 +158,8 @@ class Faults:
         self.fill_disks()
         self.cut_link_and_block_drain()
         self.expect("GROUP_LAGGING", "MEMBER_STALLED", "TRANSACTION_LONG_RUNNING", "TRANSACTIONS_EXPIRING")
+        # The Kafka transaction has fired this alert before.
+        wait_until(lambda: "TRANSACTION_LONG_RUNNING" in self.prometheus.firing(), "the staged record fires its alert", 60)
         member.kill()
         self.kill_broker()
         # Broker 3 does not start again after this. It would refuse a journal whose damage it had no time to flush.
@@ -153,6 +183,24 @@ class Faults:
 
     def expect_end(self, *codes: str) -> None:
         wait_until(lambda: self.prometheus.firing().isdisjoint(codes), f"{codes} end with their fault", 60)
+
+    def hold_readers(self, kafka: str) -> None:
+        """A Kafka transaction stays open while nothing is staged. It hides a later record until it commits."""
+        def readable() -> int:
+            return int(self.client.call("ConsumerService/Fetch", topic="held", position={"offset": 0}).get("highWatermark", 0))
+
+        self.cause("TRANSACTION_LONG_RUNNING")
+        producer = open_kafka_transaction(self.cluster, kafka)
+        self.expect("TRANSACTION_LONG_RUNNING")
+        self.client.produce("held")
+        demand(not readable(), "an open Kafka transaction does not hold readers back")
+        demand("holds readers back" in " ".join(self.cluster.cli("explain", "TRANSACTION_LONG_RUNNING").stdout.split()),
+               "almadia explain does not say that the transaction holds readers back")
+        producer.communicate(timeout=60)
+        demand(producer.returncode == 0, "kcat could not commit; see kcat.log")
+        wait_until(readable, "the commit lets readers go on", 60)
+        self.expect_end("TRANSACTION_LONG_RUNNING")
+        self.client.call("TopicService/DeleteTopic", topic="held")
 
     def stop_clients(self) -> subprocess.Popen[str]:
         """A group stops reading, two transactions are never committed, and a member blocks on its output."""

@@ -413,6 +413,11 @@ public enum Metric {
       "almadia.transaction.oldest.staged.seconds",
       "seconds",
       "Longest time for which this leader has seen one transaction staged"),
+  TRANSACTION_OLDEST_KAFKA(
+      Kind.GAUGE,
+      "almadia.transaction.oldest.kafka.seconds",
+      "seconds",
+      "Age of the oldest Kafka transaction that is open in a partition led here"),
   TRANSACTION_UNDELIVERED(
       Kind.GAUGE,
       "almadia.transaction.undelivered",

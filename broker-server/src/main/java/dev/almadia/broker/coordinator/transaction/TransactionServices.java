@@ -76,6 +76,14 @@ public final class TransactionServices {
         broker.meters(), broker, self -> sum(self, StagedTable.Summary::entries));
     Metric.TRANSACTION_STAGED_BYTES.read(
         broker.meters(), broker, self -> sum(self, StagedTable.Summary::bytes));
+    Metric.TRANSACTION_OLDEST_KAFKA.read(broker.meters(), broker, this::oldestKafkaSeconds);
+  }
+
+  private double oldestKafkaSeconds(BrokerContext broker) {
+    return LeaderReads.ledRaftGroups(broker).stream()
+        .mapToDouble(partition -> partitions.oldestKafkaAgeMs(partition) / 1_000.0)
+        .max()
+        .orElse(0);
   }
 
   private double sum(BrokerContext broker, ToDoubleFunction<StagedTable.Summary> value) {

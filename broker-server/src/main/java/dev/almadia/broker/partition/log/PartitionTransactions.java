@@ -69,6 +69,14 @@ public final class PartitionTransactions {
     return machine != null && machine.kafka().firstOpenOffset() != Long.MAX_VALUE;
   }
 
+  /** The age of a partition's oldest open Kafka transaction; 0 if none is open. */
+  public long oldestKafkaAgeMs(long partition) {
+    PartitionMachine machine = shared.machineOf(partition);
+    long beginMs = machine == null ? Long.MAX_VALUE : machine.kafka().oldestBeginMs();
+    // The time of a coordinator's log may be ahead of the clocks.
+    return beginMs == Long.MAX_VALUE ? 0 : Math.max(0, broker.wallMillis() - beginMs);
+  }
+
   /** The Kafka producers that a partition remembers; linearizable. */
   public CompletableFuture<List<KafkaProducerInfo>> kafkaProducers(long partition) {
     return readMachine(

@@ -59,6 +59,7 @@ public final class SimBroker implements BrokerWatch {
   private static final long STOP_TURN_MILLIS = 20;
   private static final long DRAIN_MILLIS = 1_000;
   private static final String HELD = "almadia.produce.held.bytes";
+  private static final String OLDEST_KAFKA = "almadia.transaction.oldest.kafka.seconds";
 
   private final SimWorld world;
   private final int id;
@@ -218,7 +219,9 @@ public final class SimBroker implements BrokerWatch {
   /** Only the meters that a check reads; the others cost nothing. */
   private static MeterRegistry meters() {
     SimpleMeterRegistry kept = new SimpleMeterRegistry();
-    kept.config().meterFilter(MeterFilter.denyUnless(meter -> meter.getName().equals(HELD)));
+    kept.config()
+        .meterFilter(
+            MeterFilter.denyUnless(meter -> Set.of(HELD, OLDEST_KAFKA).contains(meter.getName())));
     return kept;
   }
 
@@ -454,7 +457,16 @@ public final class SimBroker implements BrokerWatch {
 
   /** Bytes reserved for writes in flight; 0 while no process runs. */
   public long heldBytes() {
-    Gauge gauge = life == null ? null : life.meters().find(HELD).gauge();
+    return gauge(HELD);
+  }
+
+  /** The age of the oldest open Kafka transaction, as the broker's metrics show it. */
+  public long oldestKafkaTransactionSeconds() {
+    return gauge(OLDEST_KAFKA);
+  }
+
+  private long gauge(String name) {
+    Gauge gauge = life == null ? null : life.meters().find(name).gauge();
     return gauge == null ? 0 : (long) gauge.value();
   }
 

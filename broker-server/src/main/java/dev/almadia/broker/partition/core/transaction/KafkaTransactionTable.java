@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.transaction;
 
+import com.google.common.collect.TreeMultiset;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.internal.v1.KafkaMarker;
@@ -23,6 +24,9 @@ public final class KafkaTransactionTable {
   /** By producer id, in the order of their first offsets. */
   private final Map<Long, OpenKafkaTransaction> open = new LinkedHashMap<>();
 
+  /** When each of them began. One that began earlier may write its first record here later. */
+  private final TreeMultiset<Long> beginTimesMs = TreeMultiset.create();
+
   private RecentMarkers markers = new RecentMarkers(RecentMarkersState.getDefaultInstance());
   private long lastIndex;
 
@@ -31,6 +35,7 @@ public final class KafkaTransactionTable {
   private volatile AbortedRanges aborted =
       new AbortedRanges(KafkaTransactionTableState.getDefaultInstance(), 0);
   private volatile long firstOpenOffset = Long.MAX_VALUE;
+  private volatile long oldestBeginMs = Long.MAX_VALUE;
   private volatile boolean isUsed;
 
   /** To be called first for every entry that is applied. */
@@ -56,6 +61,7 @@ public final class KafkaTransactionTable {
           !before.getId().isEmpty(),
           "the batch at offset {} has no open transaction",
           batch.firstOffset());
+      beginTimesMs.add(beginMsOf(before));
     }
     open.put(
         producerId,
@@ -72,6 +78,9 @@ public final class KafkaTransactionTable {
     if (ended != null && !marker.getCommit()) {
       aborted.add(marker.getProducerId(), ended.getFirstOffset(), offset);
     }
+    if (ended != null) {
+      beginTimesMs.remove(beginMsOf(ended));
+    }
     markers.add(marker.getProducerId(), index);
     changed(index);
   }
@@ -81,6 +90,11 @@ public final class KafkaTransactionTable {
     isUsed = index != 0;
     firstOpenOffset =
         open.isEmpty() ? Long.MAX_VALUE : open.values().iterator().next().getFirstOffset();
+    oldestBeginMs = open.isEmpty() ? Long.MAX_VALUE : beginTimesMs.elementSet().first();
+  }
+
+  private static long beginMsOf(OpenKafkaTransaction transaction) {
+    return TransactionId.of(transaction.getId()).deadlineMs() - transaction.getTimeoutMs();
   }
 
   /** Forgets what is known of the offsets before this one, which were trimmed or rolled. */
@@ -112,6 +126,14 @@ public final class KafkaTransactionTable {
     return firstOpenOffset;
   }
 
+  /**
+   * The earliest time at which an open transaction began, by its coordinator's log; Long.MAX_VALUE
+   * if none is open. Any thread.
+   */
+  public long oldestBeginMs() {
+    return oldestBeginMs;
+  }
+
   /** Whether the partition has ever had a Kafka transaction. Any thread. */
   public boolean isUsed() {
     return isUsed;
@@ -140,6 +162,8 @@ public final class KafkaTransactionTable {
     state.getOpenList().stream()
         .filter(one -> one.getFirstOffset() < endOffset)
         .forEach(one -> open.put(one.getProducerId(), one));
+    beginTimesMs.clear();
+    open.values().forEach(one -> beginTimesMs.add(beginMsOf(one)));
     changed(state.getLastIndex());
   }
 }

@@ -40,6 +40,7 @@ import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class OpenTransactionTest {
@@ -65,10 +66,10 @@ class OpenTransactionTest {
     return answers.get(0);
   }
 
-  private KafkaTransactionResponse decide(KafkaTransactionRequest.Builder request) {
+  private KafkaTransactionResponse decide(String name, KafkaTransactionRequest.Builder request) {
     return call(
             DecisionServiceGrpc.getDecideMethod(),
-            DecideRequest.newBuilder().setKafka(request.setName("slow").setEpochMax(5)).build())
+            DecideRequest.newBuilder().setKafka(request.setName(name).setEpochMax(5)).build())
         .getKafka();
   }
 
@@ -85,20 +86,29 @@ class OpenTransactionTest {
     return cluster.broker(1).views().stream().mapToLong(GroupView::commitIndex).sum();
   }
 
-  @Test
-  void oneThatIsOpenFor55MinutesCostsNothingIsNamedAndCommits() {
+  @BeforeEach
+  void createTopic() {
     cluster.brokers().forEach(SimBroker::start);
-    Convergence formed = Convergence.atRest(cluster, List.of(1));
-    assertThat(cluster.runUntil(10_000, () -> formed.missing() == null)).isTrue();
+    awaitLeaders();
     call(
         TopicServiceGrpc.getCreateTopicMethod(),
         CreateTopicRequest.newBuilder()
-            .setTopic(Topic.newBuilder().setTopic("orders").setPartitions(1))
+            .setTopic(Topic.newBuilder().setTopic("orders").setPartitions(2))
             .build());
-    long producerId =
-        decide(KafkaTransactionRequest.newBuilder().setProducerId(-1).setInit(3_600_000))
-            .getId()
-            .getProducerId();
+  }
+
+  private void awaitLeaders() {
+    Convergence formed = Convergence.atRest(cluster, List.of(1));
+    assertThat(cluster.runUntil(10_000, () -> formed.missing() == null)).isTrue();
+  }
+
+  private long init(String name, int timeoutMs) {
+    return decide(name, KafkaTransactionRequest.newBuilder().setProducerId(-1).setInit(timeoutMs))
+        .getId()
+        .getProducerId();
+  }
+
+  private void write(String name, long producerId, int partition) {
     KafkaBatchWriter writer = new KafkaBatchWriter(KafkaRecords.NO_TIMESTAMP, Long.MAX_VALUE);
     writer.maybeAdd(dev.almadia.v1.Record.getDefaultInstance());
     KafkaBatch batch = writer.finish(KafkaCompression.NONE, producerId, 0, 0);
@@ -106,16 +116,35 @@ class OpenTransactionTest {
     call(
         KafkaDataServiceGrpc.getAppendKafkaMethod(),
         AppendKafkaRequest.newBuilder()
-            .setGroupId(cluster.image().topic("orders").partitions().get(0).raftGroupId())
+            .setGroupId(cluster.image().topic("orders").partitions().get(partition).raftGroupId())
             .setBatches(ByteSlices.share(KafkaBatches.bytesOf(batch)))
-            .setTransaction(KafkaTransactionSender.newBuilder().setName("slow").setAdds(true))
+            .setTransaction(KafkaTransactionSender.newBuilder().setName(name).setAdds(true))
             .build());
+  }
+
+  private void end(String name, long producerId, boolean isCommit) {
+    KafkaTransactionRequest.Builder request =
+        KafkaTransactionRequest.newBuilder()
+            .setProducerId(producerId)
+            .setEnd(KafkaEnd.newBuilder().setCommit(isCommit));
+    assertThat(decide(name, request).getError()).isZero();
+  }
+
+  private long oldestMinutes() {
+    return Math.round(cluster.broker(1).oldestKafkaTransactionSeconds() / 60.0);
+  }
+
+  @Test
+  void oneThatIsOpenFor55MinutesCostsNothingIsNamedAndCommits() {
+    long producerId = init("slow", 3_600_000);
+    write("slow", producerId, 0);
     cluster.runFor(60_000);
     long entries = entries();
 
     cluster.runFor(54 * 60_000);
     assertThat(entries()).isEqualTo(entries);
     assertThat(fetch().getHighWatermark()).isZero();
+    assertThat(oldestMinutes()).isEqualTo(55);
     assertThat(
             call(
                     ClusterServiceGrpc.getGetClusterHealthMethod(),
@@ -123,14 +152,33 @@ class OpenTransactionTest {
                 .toString())
         .contains("TRANSACTION_LONG_RUNNING", "slow", "holds back the readers of 1 partition");
 
-    assertThat(
-            decide(
-                    KafkaTransactionRequest.newBuilder()
-                        .setProducerId(producerId)
-                        .setEnd(KafkaEnd.newBuilder().setCommit(true)))
-                .getError())
-        .isZero();
+    end("slow", producerId, true);
     assertThat(fetch()).extracting("batchesCount", "nextOffset").containsExactly(1, 2L);
+    assertThat(cluster.broker(1).oldestKafkaTransactionSeconds()).isZero();
+    assertThat(cluster.world().violations().first()).isNull();
+  }
+
+  @Test
+  void theGaugeFollowsTheOldestOneThroughARestartAnAbortAndATimeout() {
+    long older = init("older", 3_600_000);
+    long newer = init("newer", 180_000);
+    write("older", older, 0);
+    cluster.runFor(60_000);
+    write("newer", newer, 1);
+    write("older", older, 1);
+    cluster.runFor(60_000);
+    assertThat(oldestMinutes()).isEqualTo(2);
+
+    cluster.broker(1).kill(false);
+    cluster.broker(1).start();
+    awaitLeaders();
+    assertThat(oldestMinutes()).isEqualTo(2);
+
+    end("older", older, false);
+    assertThat(oldestMinutes()).isEqualTo(1);
+
+    cluster.runFor(150_000);
+    assertThat(cluster.broker(1).oldestKafkaTransactionSeconds()).isZero();
     assertThat(cluster.world().violations().first()).isNull();
   }
 }
