@@ -22,7 +22,7 @@ tests:
             exp_annotations:
               summary: "Partitions without a leader: 2"
               explain: NO_LEADER
-              runbook: docs/operations.md#no_leader
+              runbook: docs/alerts.md#no_leader
       - {alertname: AlmadiaNoLeader, eval_time: 5m}
 
   - name: a cut link leaves all partitions with leaders
@@ -52,7 +52,7 @@ tests:
             exp_annotations:
               summary: "The metadata has no leader; topics cannot be created or changed"
               explain: METADATA_NO_LEADER
-              runbook: docs/operations.md#metadata_no_leader
+              runbook: docs/alerts.md#metadata_no_leader
       - {alertname: AlmadiaMetadataNoLeader, eval_time: 5m}
 
   - name: replicas are missing for longer than a restart
@@ -69,7 +69,7 @@ tests:
             exp_annotations:
               summary: "Partitions with too few in-sync replicas: 5"
               explain: UNDER_REPLICATED
-              runbook: docs/operations.md#under_replicated
+              runbook: docs/alerts.md#under_replicated
       - {alertname: AlmadiaUnderReplicated, eval_time: 16m}
 
   - name: a dead broker gives one alert
@@ -89,7 +89,7 @@ tests:
             exp_annotations:
               summary: "Broker 3 does not answer"
               explain: BROKER_UNREACHABLE
-              runbook: docs/operations.md#broker_unreachable
+              runbook: docs/alerts.md#broker_unreachable
       - {alertname: AlmadiaBrokerUnreachable, eval_time: 3m}
 
   - name: the only broker dies
@@ -106,7 +106,7 @@ tests:
             exp_annotations:
               summary: "Broker 1 does not answer"
               explain: BROKER_UNREACHABLE
-              runbook: docs/operations.md#broker_unreachable
+              runbook: docs/alerts.md#broker_unreachable
       - {alertname: AlmadiaBrokerUnreachable, eval_time: 3m}
 
   - name: another cluster does not hide a dead broker
@@ -122,7 +122,7 @@ tests:
             exp_annotations:
               summary: "Broker 3 does not answer"
               explain: BROKER_UNREACHABLE
-              runbook: docs/operations.md#broker_unreachable
+              runbook: docs/alerts.md#broker_unreachable
 
   - name: a link is down until its broker dies
     interval: 1m
@@ -138,7 +138,7 @@ tests:
             exp_annotations:
               summary: "1 cannot reach broker 3, which is running"
               explain: BROKER_LINK_DOWN
-              runbook: docs/operations.md#broker_link_down
+              runbook: docs/alerts.md#broker_link_down
       - {alertname: AlmadiaBrokerLinkDown, eval_time: 3m}
 
   - name: leaders keep changing
@@ -155,7 +155,7 @@ tests:
             exp_annotations:
               summary: "Leaders change more than 3 times per partition in 10 minutes"
               explain: LEADER_FLAPPING
-              runbook: docs/operations.md#leader_flapping
+              runbook: docs/alerts.md#leader_flapping
       - {alertname: AlmadiaLeaderFlapping, eval_time: 35m}
 
   - name: a rolling restart is no flapping
@@ -180,7 +180,7 @@ tests:
             exp_annotations:
               summary: "An operation is blocked and needs an operator"
               explain: OPERATION_BLOCKED
-              runbook: docs/operations.md#operation_blocked
+              runbook: docs/alerts.md#operation_blocked
       - {alertname: AlmadiaOperationBlocked, eval_time: 31m}
 
   - name: free space falls below the reserve
@@ -197,7 +197,7 @@ tests:
             exp_annotations:
               summary: "The disk of 1 is full; the broker refuses writes"
               explain: DISK_LOW
-              runbook: docs/operations.md#disk_low
+              runbook: docs/alerts.md#disk_low
       - {alertname: AlmadiaDiskLow, eval_time: 3m}
 
   - name: one disk reaches its reserve in 2.8 days, the other in 3.5
@@ -216,7 +216,7 @@ tests:
             exp_annotations:
               summary: "The disk of 1 will be full within 3 days"
               explain: DISK_FILLING
-              runbook: docs/operations.md#disk_filling
+              runbook: docs/alerts.md#disk_filling
 
   - name: a replica stays damaged
     interval: 1m
@@ -231,7 +231,7 @@ tests:
             exp_annotations:
               summary: "1 found damaged data on its disk"
               explain: REPLICA_DAMAGED
-              runbook: docs/operations.md#replica_damaged
+              runbook: docs/alerts.md#replica_damaged
       - {alertname: AlmadiaReplicaDamaged, eval_time: 2m}
 
   - name: a replica is rebuilt between two scrapes
@@ -247,7 +247,7 @@ tests:
             exp_annotations:
               summary: "1 found damaged data on its disk"
               explain: REPLICA_DAMAGED
-              runbook: docs/operations.md#replica_damaged
+              runbook: docs/alerts.md#replica_damaged
       - {alertname: AlmadiaReplicaDamaged, eval_time: 13m}
 
   - name: 2 % of the syncs are slow on one broker, 0.5 % on the other
@@ -268,7 +268,7 @@ tests:
             exp_annotations:
               summary: "More than 1 % of the fsyncs of 1 take over 100 ms"
               explain: SYNC_SLOW
-              runbook: docs/operations.md#sync_slow
+              runbook: docs/alerts.md#sync_slow
 
   - name: 2 % of the writes are slow on one broker, 0.5 % on the other
     interval: 1m
@@ -288,7 +288,7 @@ tests:
             exp_annotations:
               summary: "More than 1 % of the writes through 1 take over 1 s"
               explain: WRITES_SLOW
-              runbook: docs/operations.md#writes_slow
+              runbook: docs/alerts.md#writes_slow
 
   - name: refusals add up over brokers, not over reasons
     interval: 1m
@@ -305,7 +305,7 @@ tests:
             exp_annotations:
               summary: "More than one write per second is refused with DISK_FULL"
               explain: WRITES_REFUSED
-              runbook: docs/operations.md#writes_refused
+              runbook: docs/alerts.md#writes_refused
 
   - name: one group stands still while its coordinator moves, another catches up, a third is abandoned
     interval: 1m
@@ -324,7 +324,7 @@ tests:
             exp_annotations:
               summary: "Group billing is 11m 0s behind in orders, rising"
               explain: GROUP_LAGGING
-              runbook: docs/operations.md#group_lagging
+              runbook: docs/alerts.md#group_lagging
       - {alertname: AlmadiaGroupLagging, eval_time: 12m}
 
   - name: a member hangs
@@ -340,7 +340,7 @@ tests:
             exp_annotations:
               summary: "A consumer connected to 1 holds records and makes no progress"
               explain: MEMBER_STALLED
-              runbook: docs/operations.md#member_stalled
+              runbook: docs/alerts.md#member_stalled
       - {alertname: AlmadiaMemberStalled, eval_time: 11m}
 
   - name: a transaction stays open
@@ -356,7 +356,7 @@ tests:
             exp_annotations:
               summary: "An open transaction on 1 holds readers back or keeps disk space in use"
               explain: TRANSACTION_LONG_RUNNING
-              runbook: docs/operations.md#transaction_long_running
+              runbook: docs/alerts.md#transaction_long_running
       - {alertname: AlmadiaTransactionLongRunning, eval_time: 8m}
 
   - name: a Kafka transaction stays open, and later a staged one too; another broker has short ones
@@ -375,7 +375,7 @@ tests:
             exp_annotations:
               summary: "An open transaction on 1 holds readers back or keeps disk space in use"
               explain: TRANSACTION_LONG_RUNNING
-              runbook: docs/operations.md#transaction_long_running
+              runbook: docs/alerts.md#transaction_long_running
       - {<<: *long-running, eval_time: 8m}
       - {alertname: AlmadiaTransactionLongRunning, eval_time: 10m}
 
@@ -393,7 +393,7 @@ tests:
             exp_annotations:
               summary: "A transaction that 1 committed waits for a partition"
               explain: TRANSACTION_PENDING
-              runbook: docs/operations.md#transaction_pending
+              runbook: docs/alerts.md#transaction_pending
       - {alertname: AlmadiaTransactionPending, eval_time: 4m}
 
   - name: transactions expire again and again
@@ -409,7 +409,7 @@ tests:
             exp_annotations:
               summary: "Transactions keep expiring before they are committed"
               explain: TRANSACTIONS_EXPIRING
-              runbook: docs/operations.md#transactions_expiring
+              runbook: docs/alerts.md#transactions_expiring
       - {alertname: AlmadiaTransactionsExpiring, eval_time: 45m}
 
   - name: one client crashes
@@ -433,7 +433,7 @@ tests:
             exp_annotations:
               summary: "A committed transaction lost records; the log of 1 names it"
               explain: TRANSACTION_RECORDS_LOST
-              runbook: docs/operations.md#transaction_records_lost
+              runbook: docs/alerts.md#transaction_records_lost
       - {alertname: AlmadiaTransactionRecordsLost, eval_time: 13m}
       - {alertname: AlmadiaTransactionRecordsLost, eval_time: 15m}
 
@@ -451,7 +451,7 @@ tests:
             exp_annotations:
               summary: "The broker certificate of 1 expires within 30 days"
               explain: CERTIFICATE_EXPIRES
-              runbook: docs/operations.md#certificate_expires
+              runbook: docs/alerts.md#certificate_expires
       - alertname: AlmadiaCertificateExpires
         eval_time: 12m
         exp_alerts:
@@ -459,12 +459,12 @@ tests:
             exp_annotations:
               summary: "The broker certificate of 1 expires within 30 days"
               explain: CERTIFICATE_EXPIRES
-              runbook: docs/operations.md#certificate_expires
+              runbook: docs/alerts.md#certificate_expires
           - exp_labels: {severity: critical, instance: "1", kind: broker}
             exp_annotations:
               summary: "The broker certificate of 1 expires within 7 days"
               explain: CERTIFICATE_EXPIRES
-              runbook: docs/operations.md#certificate_expires
+              runbook: docs/alerts.md#certificate_expires
       - {alertname: AlmadiaCertificateExpires, eval_time: 13m}
 
   - name: one broker has wrong files, and another saw a half-copied pair once
@@ -481,7 +481,7 @@ tests:
             exp_annotations:
               summary: "1 cannot use its new certificate files"
               explain: CERTIFICATE_RELOAD_FAILED
-              runbook: docs/operations.md#certificate_reload_failed
+              runbook: docs/alerts.md#certificate_reload_failed
 
   - name: one broker cannot use the store, and another failed once
     interval: 1m
@@ -497,7 +497,7 @@ tests:
             exp_annotations:
               summary: "1 cannot use the object store"
               explain: OBJECT_STORE_FAILING
-              runbook: docs/operations.md#object_store_failing
+              runbook: docs/alerts.md#object_store_failing
 
   - name: the uploads of one broker stand still
     interval: 1m
@@ -513,7 +513,7 @@ tests:
             exp_annotations:
               summary: "The uploads of 1 are over ten minutes late"
               explain: UPLOADS_LATE
-              runbook: docs/operations.md#uploads_late
+              runbook: docs/alerts.md#uploads_late
 
   - name: one broker misses an object
     interval: 1m
@@ -529,7 +529,7 @@ tests:
             exp_annotations:
               summary: "1 has found a missing or damaged object"
               explain: OBJECT_LOST
-              runbook: docs/operations.md#object_lost
+              runbook: docs/alerts.md#object_lost
 
   - name: a queue stays at its open limit while the leader moves
     interval: 1m
@@ -548,7 +548,7 @@ tests:
             exp_annotations:
               summary: "Queue group mail is at its open limit in jobs"
               explain: QUEUE_OPEN_LIMIT
-              runbook: docs/operations.md#queue_open_limit
+              runbook: docs/alerts.md#queue_open_limit
       - {alertname: AlmadiaQueueOpenLimit, eval_time: 16m}
 
   - name: dead letters stay stuck while the leader moves
@@ -568,7 +568,7 @@ tests:
             exp_annotations:
               summary: "Queue group mail cannot write the dead letters of jobs"
               explain: QUEUE_DEAD_LETTERS_STUCK
-              runbook: docs/operations.md#queue_dead_letters_stuck
+              runbook: docs/alerts.md#queue_dead_letters_stuck
       - {alertname: AlmadiaQueueDeadLettersStuck, eval_time: 16m}
 
   - name: a new leader counts losses before its first scrape and later, and another queue only accepts
@@ -585,7 +585,7 @@ tests:
             exp_annotations:
               summary: "Queue group mail lost unfinished records of jobs"
               explain: QUEUE_RECORDS_LOST
-              runbook: docs/operations.md#queue_records_lost
+              runbook: docs/alerts.md#queue_records_lost
       - {alertname: AlmadiaQueueRecordsLost, eval_time: 16m}
       - alertname: AlmadiaQueueRecordsLost
         eval_time: 20m
@@ -594,5 +594,5 @@ tests:
             exp_annotations:
               summary: "Queue group mail lost unfinished records of jobs"
               explain: QUEUE_RECORDS_LOST
-              runbook: docs/operations.md#queue_records_lost
+              runbook: docs/alerts.md#queue_records_lost
       - {alertname: AlmadiaQueueRecordsLost, eval_time: 31m}

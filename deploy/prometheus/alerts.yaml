@@ -15,7 +15,7 @@ groups:
         annotations:
           summary: "Partitions without a leader: {{ $value }}"
           explain: NO_LEADER
-          runbook: docs/operations.md#no_leader
+          runbook: docs/alerts.md#no_leader
 
       - alert: AlmadiaMetadataNoLeader
         expr: max by (job, namespace) (almadia_metadata_has_leader) == 0
@@ -24,7 +24,7 @@ groups:
         annotations:
           summary: "The metadata has no leader; topics cannot be created or changed"
           explain: METADATA_NO_LEADER
-          runbook: docs/operations.md#metadata_no_leader
+          runbook: docs/alerts.md#metadata_no_leader
 
       - alert: AlmadiaUnderReplicated
         expr: sum by (job, namespace) (almadia_partitions_under_replicated) > 0
@@ -33,7 +33,7 @@ groups:
         annotations:
           summary: "Partitions with too few in-sync replicas: {{ $value }}"
           explain: UNDER_REPLICATED
-          runbook: docs/operations.md#under_replicated
+          runbook: docs/alerts.md#under_replicated
 
       # Other brokers notice a broker that service discovery has dropped. `up` covers the case that none is left to notice.
       - alert: AlmadiaBrokerUnreachable
@@ -45,7 +45,7 @@ groups:
         annotations:
           summary: "Broker {{ or $labels.peer $labels.instance }} does not answer"
           explain: BROKER_UNREACHABLE
-          runbook: docs/operations.md#broker_unreachable
+          runbook: docs/alerts.md#broker_unreachable
 
       - alert: AlmadiaBrokerLinkDown
         expr: |
@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach broker {{ $labels.peer }}, which is running"
           explain: BROKER_LINK_DOWN
-          runbook: docs/operations.md#broker_link_down
+          runbook: docs/alerts.md#broker_link_down
 
       # The 1 stands for the metadata. A rolling restart moves each leader away and back, which stays below the threshold.
       - alert: AlmadiaLeaderFlapping
@@ -66,7 +66,7 @@ groups:
         annotations:
           summary: "Leaders change more than 3 times per partition in 10 minutes"
           explain: LEADER_FLAPPING
-          runbook: docs/operations.md#leader_flapping
+          runbook: docs/alerts.md#leader_flapping
 
       - alert: AlmadiaOperationBlocked
         expr: max by (job, namespace) (almadia_operations_blocked) > 0
@@ -75,7 +75,7 @@ groups:
         annotations:
           summary: "An operation is blocked and needs an operator"
           explain: OPERATION_BLOCKED
-          runbook: docs/operations.md#operation_blocked
+          runbook: docs/alerts.md#operation_blocked
 
       - alert: AlmadiaDiskLow
         expr: almadia_disk_free_bytes < almadia_disk_reserve_bytes
@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is full; the broker refuses writes"
           explain: DISK_LOW
-          runbook: docs/operations.md#disk_low
+          runbook: docs/alerts.md#disk_low
 
       # A forecast from less than an hour would mistake the first load of a new broker for a trend.
       - alert: AlmadiaDiskFilling
@@ -96,7 +96,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within 3 days"
           explain: DISK_FILLING
-          runbook: docs/operations.md#disk_filling
+          runbook: docs/alerts.md#disk_filling
 
       # A replica can be rebuilt between two scrapes. The counter still shows that its disk returned wrong bytes.
       - alert: AlmadiaReplicaDamaged
@@ -105,7 +105,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found damaged data on its disk"
           explain: REPLICA_DAMAGED
-          runbook: docs/operations.md#replica_damaged
+          runbook: docs/alerts.md#replica_damaged
 
       # `for` is longer than the window, so that one slow moment gives no alert.
       - alert: AlmadiaSyncSlow
@@ -115,7 +115,7 @@ groups:
         annotations:
           summary: "More than 1 % of the fsyncs of {{ $labels.instance }} take over 100 ms"
           explain: SYNC_SLOW
-          runbook: docs/operations.md#sync_slow
+          runbook: docs/alerts.md#sync_slow
 
       - alert: AlmadiaWritesSlow
         expr: histogram_quantile(0.99, rate(almadia_produce_seconds_bucket[5m])) > 1
@@ -124,7 +124,7 @@ groups:
         annotations:
           summary: "More than 1 % of the writes through {{ $labels.instance }} take over 1 s"
           explain: WRITES_SLOW
-          runbook: docs/operations.md#writes_slow
+          runbook: docs/alerts.md#writes_slow
 
       - alert: AlmadiaWritesRefused
         expr: sum by (job, namespace, reason) (rate(almadia_produce_refusals_total[5m])) > 1
@@ -133,7 +133,7 @@ groups:
         annotations:
           summary: "More than one write per second is refused with {{ $labels.reason }}"
           explain: WRITES_REFUSED
-          runbook: docs/operations.md#writes_refused
+          runbook: docs/alerts.md#writes_refused
 
       # A group's series moves to another broker with its coordinator. A group that is catching up gives no alert.
       # Nor does one that has had no member and no commit for a day.
@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}, rising"
           explain: GROUP_LAGGING
-          runbook: docs/operations.md#group_lagging
+          runbook: docs/alerts.md#group_lagging
 
       - alert: AlmadiaMemberStalled
         expr: almadia_group_stalled_members > 0
@@ -157,7 +157,7 @@ groups:
         annotations:
           summary: "A consumer connected to {{ $labels.instance }} holds records and makes no progress"
           explain: MEMBER_STALLED
-          runbook: docs/operations.md#member_stalled
+          runbook: docs/alerts.md#member_stalled
 
       # A queue's series move between brokers with the leaders. The sums keep an alert alive meanwhile.
       - alert: AlmadiaQueueOpenLimit
@@ -167,7 +167,7 @@ groups:
         annotations:
           summary: "Queue group {{ $labels.group }} is at its open limit in {{ $labels.topic }}"
           explain: QUEUE_OPEN_LIMIT
-          runbook: docs/operations.md#queue_open_limit
+          runbook: docs/alerts.md#queue_open_limit
 
       - alert: AlmadiaQueueDeadLettersStuck
         expr: sum by (job, namespace, group, topic) (almadia_queue_blocked_partitions{cause="dead_letters"}) > 0
@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: "Queue group {{ $labels.group }} cannot write the dead letters of {{ $labels.topic }}"
           explain: QUEUE_DEAD_LETTERS_STUCK
-          runbook: docs/operations.md#queue_dead_letters_stuck
+          runbook: docs/alerts.md#queue_dead_letters_stuck
 
       # A new leader may count a loss before its first scrape, which `increase` does not see. So a new series counts in full.
       - alert: AlmadiaQueueRecordsLost
@@ -190,7 +190,7 @@ groups:
         annotations:
           summary: "Queue group {{ $labels.group }} lost unfinished records of {{ $labels.topic }}"
           explain: QUEUE_RECORDS_LOST
-          runbook: docs/operations.md#queue_records_lost
+          runbook: docs/alerts.md#queue_records_lost
 
       - alert: AlmadiaTransactionLongRunning
         expr: almadia_transaction_oldest_staged_seconds > 300 or almadia_transaction_oldest_kafka_seconds > 300
@@ -199,7 +199,7 @@ groups:
         annotations:
           summary: "An open transaction on {{ $labels.instance }} holds readers back or keeps disk space in use"
           explain: TRANSACTION_LONG_RUNNING
-          runbook: docs/operations.md#transaction_long_running
+          runbook: docs/alerts.md#transaction_long_running
 
       - alert: AlmadiaTransactionPending
         expr: almadia_transaction_pending_seconds > 60
@@ -208,7 +208,7 @@ groups:
         annotations:
           summary: "A transaction that {{ $labels.instance }} committed waits for a partition"
           explain: TRANSACTION_PENDING
-          runbook: docs/operations.md#transaction_pending
+          runbook: docs/alerts.md#transaction_pending
 
       - alert: AlmadiaTransactionsExpiring
         expr: sum by (job, namespace) (increase(almadia_transaction_expired_total[10m])) > 0
@@ -217,7 +217,7 @@ groups:
         annotations:
           summary: "Transactions keep expiring before they are committed"
           explain: TRANSACTIONS_EXPIRING
-          runbook: docs/operations.md#transactions_expiring
+          runbook: docs/alerts.md#transactions_expiring
 
       - alert: AlmadiaTransactionRecordsLost
         expr: increase(almadia_transaction_lost_records_total[10m]) > 0
@@ -225,7 +225,7 @@ groups:
         annotations:
           summary: "A committed transaction lost records; the log of {{ $labels.instance }} names it"
           explain: TRANSACTION_RECORDS_LOST
-          runbook: docs/operations.md#transaction_records_lost
+          runbook: docs/alerts.md#transaction_records_lost
 
       - alert: AlmadiaCertificateExpires
         expr: almadia_certificate_expiry_seconds < 30 * 86400
@@ -234,7 +234,7 @@ groups:
         annotations:
           summary: "The {{ $labels.kind }} certificate of {{ $labels.instance }} expires within 30 days"
           explain: CERTIFICATE_EXPIRES
-          runbook: docs/operations.md#certificate_expires
+          runbook: docs/alerts.md#certificate_expires
 
       - alert: AlmadiaCertificateExpires
         expr: almadia_certificate_expiry_seconds < 7 * 86400
@@ -243,7 +243,7 @@ groups:
         annotations:
           summary: "The {{ $labels.kind }} certificate of {{ $labels.instance }} expires within 7 days"
           explain: CERTIFICATE_EXPIRES
-          runbook: docs/operations.md#certificate_expires
+          runbook: docs/alerts.md#certificate_expires
 
       - alert: AlmadiaCertificateReloadFailed
         expr: increase(almadia_certificate_reload_failures_total[10m]) > 0
@@ -252,7 +252,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use its new certificate files"
           explain: CERTIFICATE_RELOAD_FAILED
-          runbook: docs/operations.md#certificate_reload_failed
+          runbook: docs/alerts.md#certificate_reload_failed
 
       - alert: AlmadiaObjectStoreFailing
         expr: increase(almadia_object_failures_total[5m]) > 0
@@ -261,7 +261,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use the object store"
           explain: OBJECT_STORE_FAILING
-          runbook: docs/operations.md#object_store_failing
+          runbook: docs/alerts.md#object_store_failing
 
       - alert: AlmadiaUploadsLate
         expr: almadia_upload_late_seconds > 600
@@ -270,7 +270,7 @@ groups:
         annotations:
           summary: "The uploads of {{ $labels.instance }} are over ten minutes late"
           explain: UPLOADS_LATE
-          runbook: docs/operations.md#uploads_late
+          runbook: docs/alerts.md#uploads_late
 
       - alert: AlmadiaObjectLost
         expr: increase(almadia_objects_lost_total[15m]) > 0
@@ -278,4 +278,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has found a missing or damaged object"
           explain: OBJECT_LOST
-          runbook: docs/operations.md#object_lost
+          runbook: docs/alerts.md#object_lost

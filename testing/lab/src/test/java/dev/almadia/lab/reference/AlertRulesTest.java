@@ -24,6 +24,7 @@ class AlertRulesTest {
   private static final String RULES = "deploy/prometheus/alerts.yaml";
   private static final Path CHECKS =
       TOP.resolve("broker-server/src/main/java/dev/almadia/broker/cluster");
+  private static final int RECIPES_OF_0_3_0 = 29;
 
   record Alert(String name, String code, String runbook) {}
 
@@ -47,11 +48,19 @@ class AlertRulesTest {
   @ParameterizedTest
   @MethodSource("alerts")
   void theManualListsTheAlertAndHasItsRecipe(Alert alert) throws IOException {
-    String link = "operations.md#" + alert.code().toLowerCase(Locale.ROOT);
+    String link = "alerts.md#" + alert.code().toLowerCase(Locale.ROOT);
 
     assertThat(alert.runbook()).isEqualTo("docs/" + link);
-    assertThat(find("(?m)^### (\\w+)\n\n[^#]", read("docs/operations.md"))).contains(alert.code());
+    assertThat(find("(?m)^## (\\w+)\n\n[^#]", read("docs/alerts.md"))).contains(alert.code());
     assertThat(find("\\]\\((\\S+)\\)", read("docs/metrics.md"))).contains(link);
+  }
+
+  /** The recipes were in operations.md up to 0.3.0, and installed rules still link there. */
+  @Test
+  void theRunbooksOfReleasedRulesLeadToTheirRecipes() throws IOException {
+    String anchorWithLink = "<a id=\"(\\w+)\"></a>\\[\\w+]\\(alerts\\.md#\\1\\)";
+
+    assertThat(find(anchorWithLink, read("docs/operations.md"))).hasSize(RECIPES_OF_0_3_0);
   }
 
   @Test
@@ -64,7 +73,7 @@ class AlertRulesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {RULES, "deploy/grafana/almadia.json", "docs/operations.md"})
+  @ValueSource(strings = {RULES, "deploy/grafana/almadia.json", "docs/alerts.md"})
   void eachMetricExists(String file) throws IOException {
     assertThat(find("(almadia_\\w+?)(_bucket|_count|_sum)?\\b", read(file)))
         .isNotEmpty()
