@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * ProducerService and ConsumerService: the services that carry records. Handlers run on event loops
- * of gRPC and never block.
+ * The partitions of this broker: their logs, the writes and reads of both protocols, retention,
+ * segments and tiering. This package itself has ProducerService and ConsumerService, whose handlers
+ * run on event loops of gRPC and never block.
  */
 @NullMarked
 package dev.almadia.broker.partition;
