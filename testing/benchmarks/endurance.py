@@ -168,6 +168,9 @@ def main():
         "# Endurance", measure.facts(facts),
         f"{args.minutes:g} minutes at {args.share:.0%} of the peak of {highest:,.0f} records/s of 1 KiB; {PARTITIONS} partitions that keep "
         f"{RETENTION} each; every record synced on a quorum. Latency counts from when a batch was due.",
+        "The peak is below the rates [beside Kafka](versus.md), which come from short runs after minutes of warm-up. "
+        f"Here new brokers and a new client warm up for only {2 * args.peak_seconds} s, so the JIT compilers still share the "
+        f"processors. They then write for {args.peak_seconds} s without a pause, while retention deletes.",
         table(["last third against middle third, unless stated", "", "holds"], verdicts), "![figures](endurance.svg)",
         table(["minute", *COLUMNS.values()], [[f"{row['seconds'] / 60:.1f}", *(f"{row[field]:,.1f}" for field in COLUMNS)] for row in rows])]) + "\n"
     print(text)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The page that queues.py writes."""
+"""The page that queues.py writes, and the targets that it prints."""
 
 import argparse
 import statistics
@@ -81,10 +81,6 @@ def page(results: Results, args: argparse.Namespace, backlogs: dict[str, int], f
 Each cell has the median of {args.rounds} alternating runs, and their range. The systems [promise different things](#method).
 
 {figures(results, args.systems)}
-
-## Targets
-
-{targets(results)}
 
 ## Method
 

@@ -62,8 +62,8 @@ SETTINGS = """\
   producer, one consumer.
 - **almadia** syncs each record on a quorum before it acknowledges it, which is its default. **kafka** does not sync, which is its
   default and what its documentation recommends. **kafka-synced** syncs each append (`flush.messages=1`).
-- **kafka-tuned** has socket buffers of -1 on brokers, replicas and clients, and a `replica.fetch.max.bytes` of 8 MiB. Targets compare with the
-  better of both Kafkas. `--quick` runs only the tuned one.
+- **kafka-tuned** has socket buffers of -1 on brokers, replicas and clients, and a `replica.fetch.max.bytes` of 8 MiB.
+  `--quick` runs only this Kafka.
 - **almadia-kafka-port** is the same Almadia cluster, also synced, driven through its Kafka port by the same clients, tools and settings as the tuned Kafka.
 - Kafka uses the JVM options of its start scripts and its default settings, with these exceptions. `batch.size` follows the load. `linger.ms` is 0
   at fixed rates, except for `5ms`. Deleted topics are removed after a second, consumers join without delay, and a pause changes no
@@ -230,8 +230,7 @@ def soak_table(results, later):
     return table(["load", "figure", "Almadia before", "Almadia after", "Kafka before", "Kafka after"], rows)
 
 
-def report(facts, results, soak, warm_up, store, args):
-    ratios, appends = store
+def report(facts, results, soak, warm_up, appends, args):
     soaked, later = soak
     files = charts(results)
     text = ["# Almadia compared with Kafka", *headlines(results), measure.facts(facts),
@@ -256,7 +255,6 @@ def report(facts, results, soak, warm_up, store, args):
     prepared = "; Almadia's client instead sends prebuilt batches (`--prepared`)" if args.prepared else ""
     text += ["## Method", SETTINGS.format(prepared=prepared, warm=WARM, others=statistics.median(others), most=max(others),
                                           warm_cpu=COMPILER_CPU_MAX, compilers=compilers)]
-    text += ["## Targets", demands(results, ratios)]
     runs = {**results, **({"soak": {"almadia": soaked}} if soaked else {}), **{f"{name} after the soak": systems for name, systems in later.items()}}
     return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(runs, indent=1) + "\n", **files}
 
@@ -308,16 +306,17 @@ def main():
                 print(f"{name} is done after {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
             if args.soak:
                 if args.out:  # A failed soak must not cost the figures so far.
-                    measure.write(args.out, report(facts, results, ([], {}), warm_up, ({}, ""), args))
+                    measure.write(args.out, report(facts, results, ([], {}), warm_up, "", args))
                 soaked = turns.soak("almadia", args.soak)
                 later = {name: turns.run(name, LOADS[name], ["almadia", TUNED]) for name in REPEATED if name in results}
         finally:
             for cluster in clusters.values():
                 cluster.stop()
-        store = log_store(directory) if args.log_store else ({}, "")
+        ratios, appends = log_store(directory) if args.log_store else ({}, "")
     print(f"took {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
-    files = report(facts, results, (soaked, later), warm_up, store, args)
+    files = report(facts, results, (soaked, later), warm_up, appends, args)
     print(files["versus.md"])
+    print("Targets, against the better Kafka:", demands(results, ratios), sep="\n\n")
     if args.out:
         measure.write(args.out, files)
 
