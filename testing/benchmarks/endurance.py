@@ -134,6 +134,13 @@ def judged(rows, told, rate, heaps):
     return [*rows, ["the machine: processor time of a fixed loop", f"{slowed:.2f}×", ""]], 1 if 1 in codes else max(codes)
 
 
+def summary(rows: list[dict[str, float]], interval: int) -> str:
+    picks = min, statistics.median, max
+    return (f"[`endurance.json`](endurance.json) has each of the {len(rows)} intervals of {interval} s.\n\n"
+            + table(["figure of an interval", "lowest", "median", "highest"],
+                    [[name, *(f"{pick(row[field] for row in rows):,.1f}" for pick in picks)] for field, name in COLUMNS.items()]))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--minutes", type=float, default=20)
@@ -172,8 +179,10 @@ def main():
         f"Here new brokers and a new client warm up for only {2 * args.peak_seconds} s, so the JIT compilers still share the "
         f"processors. They then write for {args.peak_seconds} s without a pause, while retention deletes.",
         table(["last third against middle third, unless stated", "", "holds"], verdicts), "![figures](endurance.svg)",
-        table(["minute", *COLUMNS.values()], [[f"{row['seconds'] / 60:.1f}", *(f"{row[field]:,.1f}" for field in COLUMNS)] for row in rows])]) + "\n"
+        summary(rows, args.interval)]) + "\n"
     print(text)
+    print(table(["minute", *COLUMNS.values()],
+                [[f"{row['seconds'] / 60:.1f}", *(f"{row[field]:,.1f}" for field in COLUMNS)] for row in rows]))
     if args.out:
         chart = lines("by minutes", {name: {"": [(round(row["seconds"] / 60, 1), row[field]) for row in rows]} for field, name in COLUMNS.items()}, False)
         measure.write(args.out, {"endurance.md": text, "endurance.json": json.dumps(rows, indent=1) + "\n", "endurance.svg": chart})
