@@ -289,7 +289,7 @@ final class HealthCheck {
               + broker
               + ": "
               + report.getStoreProblem(),
-          "mend the cause; the broker tries again every few seconds, and keeps the records on its disk");
+          "fix the cause; the broker tries again every few seconds, and keeps the records on its disk");
     }
     if (!report.getObjectProblem().isEmpty() && lostCount++ < NAMED_MAX) {
       add(

@@ -89,7 +89,7 @@ final class DeadLetters {
         ? ""
         : "Dead letters cannot be written to '"
             + name
-            + "'. Mend the cause, or set another dead-letter topic: "
+            + "'. Fix the cause, or set another dead-letter topic: "
             + lastError;
   }
 

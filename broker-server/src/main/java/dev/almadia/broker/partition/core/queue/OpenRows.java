@@ -172,7 +172,7 @@ final class OpenRows {
     if (most == delayed.size()) {
       return "A back-off or a scheduled time delays "
           + most
-          + ". Mend failing workers, give far times a topic of their own, or raise max_open";
+          + ". Fix failing workers, send long delays to a topic of their own, or raise max_open";
     }
     if (most == dead.size()) {
       return "The dead-letter topic has yet to take " + most + ". Check that it takes writes";
