@@ -30,8 +30,8 @@ public final class CoordinatorTopic {
   }
 
   /**
-   * Completes when this broker knows the topic, or after a bounded wait. It may have been made
-   * through another broker a moment ago, and be on its way here.
+   * Completes when this broker knows the topic, and fails after a bounded wait. It may have been
+   * made through another broker a moment ago, and be on its way here.
    */
   public CompletableFuture<CreateCoordinatorsResponse> ensure() {
     return create()

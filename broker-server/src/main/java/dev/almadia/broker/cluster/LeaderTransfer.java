@@ -13,8 +13,10 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.GroupHandOver;
 import dev.almadia.internal.v1.HandOverGroupsRequest;
@@ -49,7 +51,14 @@ final class LeaderTransfer {
   }
 
   CompletableFuture<TransferLeadershipResponse> start(TransferLeadershipRequest request) {
-    MetadataImage image = context.image();
+    return Async.inCall(
+        new TopicLookup(context)
+            .imageWith(request.getTopic(), request.getPartition(), CallContext.current()),
+        image -> start(request, image));
+  }
+
+  private CompletableFuture<TransferLeadershipResponse> start(
+      TransferLeadershipRequest request, MetadataImage image) {
     TopicImage topic = image.topic(request.getTopic());
     if (topic == null) {
       return Async.refused(TopicNames.notFound(image, request.getTopic()));

@@ -2,6 +2,7 @@
 package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.Async;
@@ -21,6 +22,7 @@ import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,14 @@ public final class MetadataChanges {
    * About a second of retries. An outdated plan of moves fails like a race, and must not wait long.
    */
   private static final int REMAKES_MAX = 12;
+
+  private static final Set<ErrorReason> NOT_FOUND =
+      Set.of(
+          ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND,
+          ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND,
+          ErrorReason.ERROR_REASON_QUEUE_NOT_FOUND,
+          ErrorReason.ERROR_REASON_BROKER_NOT_FOUND,
+          ErrorReason.ERROR_REASON_OPERATION_NOT_FOUND);
 
   private final ControlContext context;
   private final Router router;
@@ -117,7 +127,24 @@ public final class MetadataChanges {
             .thenCompose(unused -> Async.pause(context, 0))
             .thenApply(unused -> validated());
       }
-      MetadataCommand command = change.command().apply(context.image()).value();
+      MetadataCommand command;
+      try {
+        command = plan();
+      } catch (BrokerException e) {
+        if (!NOT_FOUND.contains(e.error().reason())) {
+          throw e;
+        }
+        // A successor may have created it, while this broker still believes that it leads.
+        return context.metadataBarrier(deadline).thenCompose(passed -> propose(plan()));
+      }
+      return propose(command);
+    }
+
+    private MetadataCommand plan() {
+      return change.command().apply(context.image()).value();
+    }
+
+    private CompletableFuture<R> propose(MetadataCommand command) {
       return context
           .proposeMetadata(command)
           .thenApply(
@@ -146,6 +173,7 @@ public final class MetadataChanges {
 
     /**
      * Waits for the local image, so that a client can use a new topic through this broker at once.
+     * The change is made, so a wait that fails is no error.
      */
     private CompletableFuture<R> whenVisible(R answer) {
       return change.validateOnly()

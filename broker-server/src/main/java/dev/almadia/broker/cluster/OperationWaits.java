@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.OperationImage;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.v1.GetOperationRequest;
 import dev.almadia.v1.Operation;
@@ -41,8 +42,13 @@ final class OperationWaits {
                   "wait_ms", String.valueOf(request.getWaitMs()), "must be from 0 to 60000")));
     }
     Wait wait = new Wait(request.getName(), context.deadlineAfter(request.getWaitMs()));
-    wait.look();
-    return wait.done;
+    return Async.inCall(
+        context.imageWith(
+            image -> !Operations.find(image, request.getName()).isRefused(), wait.deadline),
+        image -> {
+          wait.look();
+          return wait.done;
+        });
   }
 
   /** One call. One thread at a time. */

@@ -20,6 +20,7 @@ import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.partition.retention.PartitionTrims;
 import dev.almadia.broker.partition.retention.RetentionImpacts;
 import dev.almadia.broker.partition.segment.CompactionCalls;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.security.Visibility;
@@ -57,7 +58,6 @@ import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
 import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
-import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -147,14 +147,8 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
             });
   }
 
-  /** Runs a step in the context of the present call, after the object store has answered. */
-  private static <T, R> CompletableFuture<R> after(
-      CompletableFuture<T> check, Function<T, CompletableFuture<R>> step) {
-    return check.thenComposeAsync(step, Context.current().fixedContextExecutor(Runnable::run));
-  }
-
   private CompletableFuture<CreateTopicResponse> startCreation(CreateTopicRequest request) {
-    return after(
+    return Async.inCall(
         restores.plan(request, CallContext.current()), plan -> startCreation(request, plan));
   }
 
@@ -196,7 +190,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     Answers.sendWhenDone(
         out,
         needsStore
-            ? after(restores.checkStore(), ok -> startUpdate(request))
+            ? Async.inCall(restores.checkStore(), ok -> startUpdate(request))
             : startUpdate(request));
   }
 
@@ -266,18 +260,19 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   public void getTopic(GetTopicRequest request, StreamObserver<GetTopicResponse> out) {
     Answers.sendWhenDone(
         out,
-        imageWith(request.getTopic())
+        imageWith(request.getTopic(), 0)
             .thenApply(
                 image -> Topics.toProto(TopicQueries.topic(image, request.getTopic()).value()))
             .thenApply(topic -> GetTopicResponse.newBuilder().setTopic(topic).build()));
   }
 
-  /**
-   * The metadata, after a short wait if the topic is unknown: it may just have been created through
-   * another broker.
-   */
-  private CompletableFuture<MetadataImage> imageWith(String topic) {
-    return topics.find(topic, CallContext.current()).handle((found, thrown) -> image());
+  private CompletableFuture<MetadataImage> imageWith(String topic, int partition) {
+    return topics.imageWith(topic, partition, CallContext.current());
+  }
+
+  private CompletableFuture<PartitionOfTopic> partition(String topic, int partition) {
+    return imageWith(topic, partition)
+        .thenApply(image -> TopicQueries.partition(image, topic, partition).value());
   }
 
   @Override
@@ -315,7 +310,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     Visibility visible = visibility();
     Answers.sendWhenDone(
         out,
-        imageWith(request.getTopic())
+        imageWith(request.getTopic(), 0)
             .thenApply(
                 image -> TopicQueries.listPartitions(image, request, visible::seesTopic).value())
             .thenCompose(
@@ -347,11 +342,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   public void getPartition(GetPartitionRequest request, StreamObserver<GetPartitionResponse> out) {
     Answers.sendWhenDone(
         out,
-        imageWith(request.getTopic())
-            .thenApply(
-                image ->
-                    TopicQueries.partition(image, request.getTopic(), request.getPartition())
-                        .value())
+        partition(request.getTopic(), request.getPartition())
             .thenCompose(one -> reported(List.of(one), found -> Partitions.toProto(one, found)))
             .thenApply(one -> GetPartitionResponse.newBuilder().setPartition(one).build()));
   }
@@ -371,9 +362,11 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   @Override
   public void verifyPartition(
       VerifyPartitionRequest request, StreamObserver<VerifyPartitionResponse> out) {
-    PartitionOfTopic partition =
-        TopicQueries.partition(image(), request.getTopic(), request.getPartition()).value();
-    Answers.sendWhenDone(out, verifier.verify(partition, request.getReadsObjects()));
+    Answers.sendWhenDone(
+        out,
+        Async.inCall(
+            partition(request.getTopic(), request.getPartition()),
+            partition -> verifier.verify(partition, request.getReadsObjects())));
   }
 
   private <R> CompletableFuture<R> reported(

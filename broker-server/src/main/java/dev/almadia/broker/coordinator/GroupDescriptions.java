@@ -5,6 +5,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.Topics;
+import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.DeliveryReport;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupSource;
@@ -20,12 +21,14 @@ import dev.almadia.v1.GroupState;
 import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.MemberState;
 import dev.almadia.v1.TopicPartition;
+import io.grpc.Context;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the API's description of a group from its state and its members' reports. Stateless. */
@@ -174,5 +177,23 @@ public final class GroupDescriptions {
           .setCommitTime(Topics.timestamp(one.getCommitTimeMs()));
     }
     return answer.build();
+  }
+
+  /**
+   * An image that has the group's partitions, except for deleted ones. A coordinator may have heard
+   * of a partition before this broker has.
+   */
+  static CompletableFuture<MetadataImage> imageFor(
+      GroupRecord group, BrokerContext broker, Context call) {
+    return broker.imageWith(
+        image -> group.getPartitionsList().stream().allMatch(one -> knows(image, one.getSource())),
+        call.getDeadline());
+  }
+
+  private static boolean knows(MetadataImage image, GroupSource source) {
+    TopicImage topic = image.topic(source.getTopic());
+    return topic != null && topic.topicId() == source.getTopicId()
+        ? source.getPartition() < topic.partitions().size()
+        : image.revision() >= source.getTopicId();
   }
 }

@@ -54,8 +54,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,23 +77,12 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
   private static final int MEMBER_ID_CHARS_MAX = 200;
 
   private final BrokerContext broker;
-  private final Function<Predicate<MetadataImage>, CompletableFuture<Void>> imageWaits;
   private final GroupCalls calls;
   private final PositionLookup offsetLookup;
   private final GroupLags lags;
 
-  /**
-   * Creates the service.
-   *
-   * @param imageWaits completes when this broker's metadata are as wanted, or after a bounded wait
-   */
-  public GroupServiceImpl(
-      BrokerContext broker,
-      Function<Predicate<MetadataImage>, CompletableFuture<Void>> imageWaits,
-      GroupCalls calls,
-      PositionLookup offsetLookup) {
+  public GroupServiceImpl(BrokerContext broker, GroupCalls calls, PositionLookup offsetLookup) {
     this.broker = broker;
-    this.imageWaits = imageWaits;
     this.calls = calls;
     this.offsetLookup = offsetLookup;
     this.lags = new GroupLags(offsetLookup);
@@ -194,7 +181,10 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
         out,
         groups
             .read(request.getGroup(), call.getDeadline())
-            .thenCompose(read -> topicsKnown(read).thenApply(done -> withKafkaMembers(read)))
+            .thenCompose(
+                read ->
+                    GroupDescriptions.imageFor(read.getGroups(0), broker, call)
+                        .thenApply(image -> withKafkaMembers(read)))
             .thenApply(groups::withVisibleTopics)
             .thenCompose(read -> described(read, request.getIncludeLag(), paging, call))
             .thenApply(part -> paging.page(part, GrpcServers.SEND_BYTES_MAX))
@@ -218,16 +208,6 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
     return read.toBuilder()
         .setGroups(0, KafkaDescriptions.asSessions(read.getGroups(0), broker.image()))
         .build();
-  }
-
-  /** A coordinator may have heard of a topic before this broker has. */
-  private CompletableFuture<Void> topicsKnown(ReadGroupsResponse read) {
-    long newest =
-        read.getGroups(0).getPartitionsList().stream()
-            .mapToLong(one -> one.getSource().getTopicId())
-            .max()
-            .orElse(0);
-    return imageWaits.apply(image -> image.revision() >= newest);
   }
 
   private CompletableFuture<GroupPaging.Part> described(

@@ -218,7 +218,15 @@ final class OffsetCommits {
     NamedPartitions.check("sources", request.getSourcesList());
     OffsetPaging paging = OffsetPaging.of(request);
     CompletableFuture<GroupRecord> group =
-        groups.read(request.getGroup(), call.getDeadline()).thenApply(read -> read.getGroups(0));
+        groups
+            .read(request.getGroup(), call.getDeadline())
+            .thenApply(read -> read.getGroups(0))
+            .thenCompose(
+                record ->
+                    request.getSourcesCount() == 0
+                        ? GroupDescriptions.imageFor(record, broker, call)
+                            .thenApply(image -> record)
+                        : CompletableFuture.completedFuture(record));
     return partitions
         .find(request.getSourcesList())
         .thenCombine(

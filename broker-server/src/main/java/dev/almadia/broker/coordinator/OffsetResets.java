@@ -14,6 +14,7 @@ import dev.almadia.broker.metadata.core.topics.NamePattern;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.read.Positions;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.FoundPlace;
@@ -40,6 +41,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,11 +82,20 @@ final class OffsetResets {
                 .read(request.getFromGroup(), call.getDeadline())
                 .thenApply(read -> read.getGroups(0))
             : CompletableFuture.completedFuture(GroupRecord.getDefaultInstance());
-    return topics(request)
-        .thenCombine(group, (named, record) -> Map.entry(named, record))
+    return Async.inCall(
+            broker.imageWith(image -> matchesAll(image, request), call.getDeadline()),
+            image -> topics(request))
+        .thenCombine(withTopics(group, call), (named, record) -> Map.entry(named, record))
         .thenCombine(
-            other, (known, followed) -> moves(request, known.getKey(), known.getValue(), followed))
+            withTopics(other, call),
+            (known, followed) -> moves(request, known.getKey(), known.getValue(), followed))
         .thenCompose(moves -> changes(request, moves, call));
+  }
+
+  private CompletableFuture<GroupRecord> withTopics(
+      CompletableFuture<GroupRecord> read, Context call) {
+    return read.thenCompose(
+        group -> GroupDescriptions.imageFor(group, broker, call).thenApply(image -> group));
   }
 
   private static void check(ResetOffsetsRequest request) {
@@ -128,12 +139,13 @@ final class OffsetResets {
   private CompletableFuture<Map<String, TopicImage>> topics(ResetOffsetsRequest request) {
     Map<String, TopicImage> found = new TreeMap<>();
     List<CompletableFuture<Decision<TopicImage>>> named = new ArrayList<>();
+    int highest = request.getPartitionsList().stream().reduce(0, Math::max);
     for (String name : request.getTopicsList()) {
       if (!NamePattern.isPattern(name)) {
         Decision<Ok> nameCheck = TopicNames.check("topics", name);
         named.add(
             !nameCheck.isRefused()
-                ? lookup.topic(name)
+                ? lookup.topic(name, highest)
                 : CompletableFuture.completedFuture(Decision.refuse(nameCheck.error())));
       } else if (!addMatches(name, found)) {
         throw refused("topics", name, "matches no topic");
@@ -150,15 +162,24 @@ final class OffsetResets {
             });
   }
 
+  /** Whether each pattern of the request matches a topic. */
+  private boolean matchesAll(MetadataImage image, ResetOffsetsRequest request) {
+    return request.getTopicsList().stream()
+        .filter(NamePattern::isPattern)
+        .allMatch(pattern -> matches(image, pattern).findAny().isPresent());
+  }
+
   private boolean addMatches(String pattern, Map<String, TopicImage> found) {
-    List<TopicImage> matches =
-        broker.image().topics().values().stream()
-            // Internal topics fail the name check.
-            .filter(topic -> TopicNames.isValid(topic.name()) && groups.seesTopic(topic.name()))
-            .filter(topic -> NamePattern.matches(pattern, topic.name()))
-            .toList();
+    List<TopicImage> matches = matches(broker.image(), pattern).toList();
     matches.forEach(topic -> found.put(topic.name(), topic));
     return !matches.isEmpty();
+  }
+
+  private Stream<TopicImage> matches(MetadataImage image, String pattern) {
+    return image.topics().values().stream()
+        // Internal topics fail the name check.
+        .filter(topic -> TopicNames.isValid(topic.name()) && groups.seesTopic(topic.name()))
+        .filter(topic -> NamePattern.matches(pattern, topic.name()));
   }
 
   /** Partitions that have a reset target, sorted by topic and number. */

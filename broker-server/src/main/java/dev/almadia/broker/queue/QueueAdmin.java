@@ -256,7 +256,9 @@ final class QueueAdmin {
           .exceptionallyCompose(
               thrown ->
                   Async.errorOf(thrown).reason() == ErrorReason.ERROR_REASON_QUEUE_EXISTS
-                      ? lookup.find(request.getGroup()).thenCompose(image -> subscribe(request))
+                      ? lookup
+                          .find(request.getGroup(), call)
+                          .thenCompose(image -> subscribe(request))
                       : CompletableFuture.failedFuture(thrown));
     }
     List<String> missing =

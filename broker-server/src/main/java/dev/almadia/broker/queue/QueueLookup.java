@@ -15,19 +15,13 @@ import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
-import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.CallContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 
 /** Finds queue groups and queues by the names that a client gave. Any thread; nothing blocks. */
 final class QueueLookup {
-  /** A follower of the metadata hears of a new group within this time. */
-  private static final long WAIT_MS = 300;
-
   private final BrokerContext broker;
   private final TopicLookup topics;
 
@@ -42,23 +36,21 @@ final class QueueLookup {
   }
 
   /** Returns an image that has the group. */
-  CompletableFuture<MetadataImage> find(String group) {
-    return Async.ifAccepted(
-        check(group),
-        ok ->
-            patiently(
-                image -> image.queueGroups().containsKey(group) ? image : null,
-                () -> QueueErrors.notFound(group)));
+  CompletableFuture<MetadataImage> find(String group, CallContext call) {
+    Predicate<MetadataImage> hasGroup = image -> image.queueGroups().containsKey(group);
+    return Async.ifAccepted(check(group), ok -> broker.imageWith(hasGroup, call.deadline()))
+        .thenCompose(
+            image ->
+                hasGroup.test(image)
+                    ? CompletableFuture.completedFuture(image)
+                    : Async.refused(QueueErrors.notFound(group)));
   }
 
   /** Finds a queue whose topic has these partitions. */
   CompletableFuture<QueueImage> find(
       String group, String topic, List<Integer> partitions, CallContext call) {
     return Async.ifAccepted(check(group), ok -> topics.find(topic, partitions, call))
-        .thenCompose(
-            known ->
-                patiently(
-                    image -> QueueImage.find(image, group, topic), () -> notFound(group, topic)))
+        .thenCompose(known -> queue(group, topic, call))
         .thenApply(
             queue -> {
               int count = queue.topic().partitions().size();
@@ -77,21 +69,19 @@ final class QueueLookup {
         : QueueErrors.notFound(group);
   }
 
-  private <T> CompletableFuture<T> patiently(
-      Function<MetadataImage, @Nullable T> search, Supplier<BrokerError> missing) {
-    T known = search.apply(broker.image());
-    return known != null
-        ? CompletableFuture.completedFuture(known)
-        : Async.pause(broker, WAIT_MS)
-            .thenApply(
-                paused -> {
-                  T found = search.apply(broker.image());
-                  if (found == null) {
-                    // A broker that is cut off cannot know what was created since.
-                    throw new BrokerException(
-                        broker.isCutOff() ? Errors.noLeader(Router.METADATA, 0) : missing.get());
-                  }
-                  return found;
-                });
+  private CompletableFuture<QueueImage> queue(String group, String topic, CallContext call) {
+    QueueImage known = QueueImage.find(broker.image(), group, topic);
+    if (known != null) {
+      return CompletableFuture.completedFuture(known);
+    }
+    return broker
+        .imageWith(image -> QueueImage.find(image, group, topic) != null, call.deadline())
+        .thenCompose(
+            image -> {
+              QueueImage queue = QueueImage.find(image, group, topic);
+              return queue == null
+                  ? Async.refused(notFound(group, topic))
+                  : CompletableFuture.completedFuture(queue);
+            });
   }
 }

@@ -68,7 +68,7 @@ final class QueueReports {
 
   CompletableFuture<GetQueueGroupResponse> get(GetQueueGroupRequest request, CallContext call) {
     return lookup
-        .find(request.getGroup())
+        .find(request.getGroup(), call)
         .thenCompose(
             image -> {
               QueueGroup.Builder group =

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.grpc.Statuses;
+import io.grpc.Context;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -82,6 +83,12 @@ public final class Async {
   public static <T, R> CompletableFuture<R> ifAccepted(
       Decision<T> check, Function<T, CompletableFuture<R>> next) {
     return check.isRefused() ? refused(check.error()) : next.apply(check.value());
+  }
+
+  /** Starts the next step after a future, in the gRPC context that is current now. */
+  public static <T, R> CompletableFuture<R> inCall(
+      CompletableFuture<T> first, Function<T, CompletableFuture<R>> next) {
+    return first.thenComposeAsync(next, Context.current().fixedContextExecutor(Runnable::run));
   }
 
   /** The answer or the error of a future, as a future that never fails. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metrics.Measurements;
 import dev.almadia.broker.security.AccessControl;
@@ -8,9 +9,12 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.RaftGroups;
 import io.grpc.Deadline;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The parts of a running broker that its services share. Any thread may call. */
 public interface BrokerContext {
@@ -20,6 +24,34 @@ public interface BrokerContext {
 
   /** Newest metadata applied here. */
   MetadataImage image();
+
+  /**
+   * Completes when {@link #image} has every change that was committed before this call. Only then
+   * may a broker say that something does not exist.
+   *
+   * @return fails with a retryable error within seconds, and before the deadline
+   */
+  CompletableFuture<Ok> metadataBarrier(@Nullable Deadline deadline);
+
+  /**
+   * An image that has what a call names, or else proves that it does not exist. The first needs no
+   * barrier. Fails with a retryable error if this broker can get neither.
+   */
+  default CompletableFuture<MetadataImage> imageWith(
+      Predicate<MetadataImage> has, @Nullable Deadline deadline) {
+    MetadataImage known = image();
+    if (has.test(known)) {
+      return CompletableFuture.completedFuture(known);
+    }
+    return Async.decided(metadataBarrier(deadline))
+        .thenCompose(
+            barrier -> {
+              MetadataImage now = image();
+              return barrier.isRefused() && !has.test(now)
+                  ? Async.refused(barrier.error())
+                  : CompletableFuture.completedFuture(now);
+            });
+  }
 
   /** Whether the links to the broker are up; true for this broker itself. */
   boolean isReachable(int brokerId);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +20,11 @@ public final class ImageWaits {
   private static final long MAX_WAIT_MS = 5000;
 
   /** A pending wait. */
-  private record Wait(Predicate<MetadataImage> wanted, CompletableFuture<Void> done) {}
+  private record Wait(Predicate<MetadataImage> wanted, CompletableFuture<Void> done) {
+    void giveUp() {
+      done.completeExceptionally(new BrokerException(Retryable.metadataBehind()));
+    }
+  }
 
   private final Supplier<MetadataImage> images;
   private final ScheduledExecutorService timers;
@@ -30,7 +35,7 @@ public final class ImageWaits {
     this.timers = timers;
   }
 
-  /** Completes when an image is as wanted, or after five seconds in any case. */
+  /** Completes when an image is as wanted. Fails with a retryable error after five seconds. */
   public CompletableFuture<Void> until(Predicate<MetadataImage> wanted) {
     Wait wait = new Wait(wanted, new CompletableFuture<>());
     waits.add(wait);
@@ -50,10 +55,10 @@ public final class ImageWaits {
 
   private Future<?> endLater(Wait wait) {
     try {
-      return timers.schedule(() -> wait.done().complete(null), MAX_WAIT_MS, TimeUnit.MILLISECONDS);
+      return timers.schedule(wait::giveUp, MAX_WAIT_MS, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       // The broker is at its end, and so are all calls.
-      wait.done().complete(null);
+      wait.giveUp();
       return wait.done();
     }
   }

@@ -112,7 +112,7 @@ public final class LeaderCall<R> {
       done.completeExceptionally(
           thrown == null ? new IllegalStateException("no answer") : Statuses.unwrap(thrown));
     } else if (steps.isRetryable(error, wasForwarded)) {
-      retry(error);
+      retry(wasForwarded ? Retryable.lastAtOther(error) : error);
     } else {
       fail(error);
     }

@@ -155,8 +155,12 @@ public final class LeaderFanOut<R> {
                 told != null && told.size() == items.size()
                     ? told.get(i)
                     : Decision.refuse(error == null ? steps.noAnswer(item) : error);
-            answers.set(item, answer);
             open[item] = answer.isRefused() && steps.isRetryable(answer.error(), wasForwarded);
+            answers.set(
+                item,
+                open[item] && wasForwarded
+                    ? Decision.refuse(Retryable.lastAtOther(answer.error()))
+                    : answer);
           }
           return null;
         });

@@ -2,7 +2,9 @@
 package dev.almadia.broker.routing;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.v1.ErrorReason;
 
 /** Decides which errors are transient, by the retry class that errors.proto gives each reason. */
@@ -21,9 +23,33 @@ public final class Retryable {
    * Tells whether a forwarded call may be retried. The other broker may not know a new topic yet.
    */
   public static boolean isAtOther(BrokerError error) {
-    return is(error)
-        || error.reason() == ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND
+    return is(error) || isUnknownPartition(error);
+  }
+
+  private static boolean isUnknownPartition(BrokerError error) {
+    return error.reason() == ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND
         || error.reason() == ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND;
+  }
+
+  /**
+   * The error for the caller if no time is left to retry a forwarded call. A broker before 0.4.0
+   * says "not found" also when it only lags.
+   */
+  static BrokerError lastAtOther(BrokerError error) {
+    return isUnknownPartition(error) ? metadataBehind() : error;
+  }
+
+  /** The error that replaces "not found" while a broker's metadata may be outdated. */
+  public static BrokerError metadataBehind() {
+    return BrokerError.of(
+            ErrorReason.ERROR_REASON_NO_LEADER,
+            "A broker has not caught up with the metadata leader, so it cannot tell whether what"
+                + " the call names exists; retry, or use another broker",
+            "topic",
+            Router.METADATA,
+            "partition",
+            0)
+        .retryAfter(Errors.RETRY_AFTER_MS);
   }
 
   /** Tells whether an idempotent call may be retried, which includes an unknown outcome. */

@@ -1,29 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
-import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.raft.shard.GroupView;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Finds topics by name. A topic that was just created may not have reached this broker yet. So a
- * broker that does not lead the metadata waits briefly before it reports an unknown topic.
+ * Finds topics by name. Any thread; nothing blocks.
+ *
+ * <p>A topic or partition that was just created may not have reached this broker yet. So a miss
+ * counts only after a {@link MetadataBarrier}, and without one the error is retryable.
  */
 public final class TopicLookup {
-  /** Longest wait; a follower of the metadata hears of a commit within a heartbeat. */
-  private static final long WAIT_MS = 300;
-
   private final BrokerContext broker;
 
   public TopicLookup(BrokerContext broker) {
@@ -32,94 +30,71 @@ public final class TopicLookup {
 
   /** Gives the topic, at once if it is known here. */
   public CompletableFuture<TopicImage> find(String name, CallContext call) {
+    return find(name, 0, call);
+  }
+
+  /** Finds a topic. If the result lacks the partition, the partition does not exist. */
+  public CompletableFuture<TopicImage> find(String name, int partition, CallContext call) {
     if (TopicNames.isInternal(name)) {
       return Async.refused(
           Errors.invalid("topic", name, "is an internal topic; clients cannot use it"));
     }
-    TopicImage topic = broker.image().topic(name);
-    if (topic != null && call.topicId() != 0 && topic.topicId() != call.topicId()) {
-      // One of the two brokers does not know yet that the topic was recreated.
-      return Async.refused(TopicNames.notFound(broker.image(), name));
-    }
-    if (topic != null) {
-      return CompletableFuture.completedFuture(topic);
+    TopicImage known = topicIn(broker.image(), name, call);
+    if (known != null && partition < known.partitions().size()) {
+      return CompletableFuture.completedFuture(known);
     }
     Decision<Ok> nameCheck = TopicNames.check("topic", name);
     if (nameCheck.isRefused()) {
       return Async.refused(nameCheck.error());
     }
-    if (call.hop() == Hop.FORWARDED || leadsMetadata()) {
-      return Async.refused(TopicNames.notFound(broker.image(), name));
-    }
-    CompletableFuture<TopicImage> found = new CompletableFuture<>();
-    findLater(name, RetryBudget.of(broker, call.deadline(), WAIT_MS), found);
-    return found;
+    return imageWith(name, partition, call)
+        .thenCompose(
+            image -> {
+              TopicImage topic = topicIn(image, name, call);
+              return topic == null
+                  ? Async.refused(TopicNames.notFound(image, name))
+                  : CompletableFuture.completedFuture(topic);
+            });
   }
 
-  /**
-   * Finds a topic, and also waits briefly for a partition that may just have been added. The result
-   * may still lack the partition.
-   */
-  public CompletableFuture<TopicImage> find(String name, int partition, CallContext call) {
-    return find(name, call).thenCompose(topic -> withPartition(topic, partition, call));
-  }
-
-  /** Finds a topic, and waits briefly for the highest of these partitions. */
+  /** Finds a topic. Those of these partitions that the result lacks do not exist. */
   public CompletableFuture<TopicImage> find(
       String name, List<Integer> partitions, CallContext call) {
     return find(name, partitions.isEmpty() ? 0 : Collections.max(partitions), call);
   }
 
-  /** The topic after a brief wait for the partition, if it lacks it. */
+  /** The newest state of a topic. If it lacks the partition, the partition does not exist. */
   public CompletableFuture<TopicImage> withPartition(
       TopicImage topic, int partition, CallContext call) {
-    return partition < topic.partitions().size() || call.hop() == Hop.FORWARDED || leadsMetadata()
-        ? CompletableFuture.completedFuture(topic)
-        : awaitPartition(topic, partition, RetryBudget.of(broker, call.deadline(), WAIT_MS));
+    return imageWith(topic.name(), partition, call.about(topic.topicId()))
+        .thenApply(image -> image.newest(topic));
   }
 
-  private CompletableFuture<TopicImage> awaitPartition(
-      TopicImage topic, int partition, RetryBudget budget) {
-    TopicImage now = broker.image().newest(topic);
-    if (partition < now.partitions().size()) {
-      return CompletableFuture.completedFuture(now);
+  /** An image that has the partition, or proves that it does not exist. Internal topics count. */
+  public CompletableFuture<MetadataImage> imageWith(String name, int partition, CallContext call) {
+    Predicate<MetadataImage> knows = image -> knows(image, name, partition, call);
+    if (call.hop() == Hop.FORWARDED && call.topicId() != 0) {
+      // The sender has seen the partition, and retries. A wait here could reorder its writes.
+      MetadataImage image = broker.image();
+      return knows.test(image)
+          ? CompletableFuture.completedFuture(image)
+          : Async.refused(Retryable.metadataBehind());
     }
-    long pauseMs = budget.nextPauseMs();
-    if (pauseMs >= 0) {
-      return Async.pause(broker, pauseMs)
-          .thenCompose(unused -> awaitPartition(now, partition, budget));
-    }
-    return broker.isCutOff()
-        ? Async.refused(Errors.noLeader(Router.METADATA, 0))
-        : CompletableFuture.completedFuture(now);
+    return broker.imageWith(knows, call.deadline());
   }
 
-  private void findLater(String name, RetryBudget budget, CompletableFuture<TopicImage> found) {
-    long pauseMs = budget.nextPauseMs();
-    if (pauseMs < 0) {
-      // A broker that is cut off cannot know what was created since.
-      found.completeExceptionally(
-          new BrokerException(
-              broker.isCutOff()
-                  ? Errors.noLeader(Router.METADATA, 0)
-                  : TopicNames.notFound(broker.image(), name)));
-      return;
+  private static boolean knows(MetadataImage image, String name, int partition, CallContext call) {
+    TopicImage topic = topicIn(image, name, call);
+    if (topic != null) {
+      return partition < topic.partitions().size();
     }
-    Async.schedule(
-        broker,
-        () -> {
-          TopicImage topic = broker.image().topic(name);
-          if (topic != null) {
-            found.complete(topic);
-          } else {
-            findLater(name, budget, found);
-          }
-        },
-        pauseMs);
+    // A topic's id is the revision of its creation, so a later image without it has deleted it.
+    return call.topicId() == 0 ? !TopicNames.isValid(name) : image.revision() >= call.topicId();
   }
 
-  private boolean leadsMetadata() {
-    GroupView view = broker.raft().view(MetadataImage.METADATA_GROUP);
-    return view != null && view.leads();
+  /** A call that is bound to a topic id does not mean another topic of that name. */
+  private static @Nullable TopicImage topicIn(MetadataImage image, String name, CallContext call) {
+    TopicImage topic = image.topic(name);
+    return topic != null && call.topicId() != 0 && topic.topicId() != call.topicId() ? null : topic;
   }
 }

@@ -109,9 +109,7 @@ public final class BrokerServices implements AutoCloseable {
         ControlServices.forClients(parts, transactions.lister(), queues::list, topics)) {
       open.add(service.bindService());
     }
-    open.add(
-        new GroupServiceImpl(running, running.waits()::until, groups.calls(), data.offsetLookup())
-            .bindService());
+    open.add(new GroupServiceImpl(running, groups.calls(), data.offsetLookup()).bindService());
     open.add(transactions.forClients());
     open.add(queues.forClients());
     AccessServiceImpl access = new AccessServiceImpl(parts, running.audit());

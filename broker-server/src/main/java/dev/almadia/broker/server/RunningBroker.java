@@ -28,6 +28,7 @@ import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.routing.LeaderCache;
+import dev.almadia.broker.routing.MetadataBarrier;
 import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.broker.routing.ViewHub;
@@ -56,6 +57,7 @@ import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.storage.SegmentFiles;
 import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.SecurityMode;
+import io.grpc.Context;
 import io.grpc.Deadline;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
@@ -109,6 +111,7 @@ public final class RunningBroker implements ControlContext {
   private final Quotas quotas;
   private final AccessControl access;
   private final Forwarder forwarder;
+  private final MetadataBarrier barrier;
   // Set once each by stop, in this order; read by all calls.
   private volatile boolean shuttingDown;
   private volatile boolean stopping;
@@ -176,11 +179,14 @@ public final class RunningBroker implements ControlContext {
     securityState = new SecurityState(config, identity, platform.tls(), this::replayedImage);
     SecurityRuntime runtime =
         new SecurityRuntime(this::wallMillis, this::nanoTime, platform.timers(), meters);
-    authenticator = new Authenticator(config.security().jwt(), () -> image().access(), runtime);
+    authenticator =
+        new Authenticator(
+            config.security().jwt(), () -> image().access(), this::rightsBarrier, runtime);
     audit = new AuditLog(runtime);
     quotas = new Quotas(this::quotaOf, runtime);
     access = newAccessControl();
     forwarder = peers.forwarder().withCallers(access);
+    barrier = new MetadataBarrier(this, router, forwarder);
     metadata.addListener(manager);
     metadata.addListener(new MetadataObserver());
     metadata.addListener(new CatchUpThrottle(node, config.limits().catchUpBytesPerSecond()));
@@ -204,6 +210,13 @@ public final class RunningBroker implements ControlContext {
             platform.tls()::acceptedCas),
         authenticator,
         audit);
+  }
+
+  /** Only enforced security refuses credentials, and a replay has a retryable error of its own. */
+  private CompletableFuture<Ok> rightsBarrier() {
+    return access.isEnforced() && access.isReplayed()
+        ? barrier.await(Context.current().getDeadline())
+        : CompletableFuture.completedFuture(Ok.OK);
   }
 
   private RaftNodeServices nodeServices(BiConsumer<String, Throwable> onFatal) {
@@ -448,6 +461,11 @@ public final class RunningBroker implements ControlContext {
   @Override
   public MetadataImage image() {
     return metadata.image();
+  }
+
+  @Override
+  public CompletableFuture<Ok> metadataBarrier(@Nullable Deadline deadline) {
+    return barrier.await(deadline);
   }
 
   /** The known leader of each Raft group. */

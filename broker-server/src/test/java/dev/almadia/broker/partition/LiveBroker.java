@@ -181,6 +181,12 @@ final class LiveBroker implements BrokerContext {
     return access;
   }
 
+  /** The image that was handed out is the newest. */
+  @Override
+  public CompletableFuture<Decision.Ok> metadataBarrier(@Nullable Deadline deadline) {
+    return CompletableFuture.completedFuture(Decision.Ok.OK);
+  }
+
   @Override
   public byte[] secureRandom(int bytes) {
     throw new UnsupportedOperationException("there are no secrets here");

@@ -3,6 +3,7 @@ package dev.almadia.broker.security;
 
 import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.security.audit.AuditLog;
@@ -12,6 +13,7 @@ import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.MetadataCommand;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** Access control whose metadata and clock a test changes. It begins with security off. */
 public final class TestAccess {
@@ -26,7 +28,11 @@ public final class TestAccess {
           SecurityConfig.NONE,
           new AccessControl.State(
               () -> image, () -> image.access().mode(), () -> isReplayed, () -> "the test CA"),
-          new Authenticator(null, () -> image.access(), time.runtime),
+          new Authenticator(
+              null,
+              () -> image.access(),
+              () -> CompletableFuture.completedFuture(Decision.Ok.OK),
+              time.runtime),
           audit);
 
   /** Applies a ChangeAccess in text format. */

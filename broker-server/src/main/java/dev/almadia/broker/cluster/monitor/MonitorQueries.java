@@ -12,6 +12,7 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -61,6 +62,14 @@ public final class MonitorQueries {
     if (request.hasGroup()) {
       GroupNames.check("group", request.getGroup()).require();
     }
+    return request.hasTopic() && !isForwarded()
+        ? Async.inCall(
+            new TopicLookup(context).imageWith(request.getTopic(), 0, CallContext.current()),
+            image -> collectHistory(request))
+        : collectHistory(request);
+  }
+
+  private CompletableFuture<GetHistoryResponse> collectHistory(GetHistoryRequest request) {
     int brokerId = request.getBrokerId();
     if (isForwarded() || (request.hasBrokerId() && isSelf(brokerId))) {
       return CompletableFuture.completedFuture(load.history(request));

@@ -25,6 +25,7 @@ import dev.almadia.v1.GoingAway;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Counter;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,9 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
 
   /** How long a join is tried. */
   private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** The wait for the metadata leader if a topic is unknown. The member joins in any case. */
+  private static final long BARRIER_MS = 2_000;
 
   private enum State {
     /** The client has not sent {@code open}. */
@@ -76,6 +80,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
   private final StreamExecutor executor;
   private @Nullable Member member; // null until joined
   private boolean owesRequest; // the client's next message is not requested yet
+  private boolean mayLackTopics; // a topic that is unknown here may exist
   private boolean halfClosed; // the client has closed its side
 
   // Written on the stream executor; others look at it to forget the session.
@@ -199,9 +204,30 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         new SessionContext(
             broker, services.reads(), services.decisions(), call, named, outbox, executor);
     state = State.JOINING;
+    if (missingTopics(named).isEmpty()) {
+      begin(context, isNamed);
+      return;
+    }
+    Async.whenDone(
+        broker.metadataBarrier(broker.deadlineAfter(BARRIER_MS)),
+        (passed, thrown) ->
+            executor.handOff(
+                () -> {
+                  mayLackTopics = thrown != null;
+                  begin(context, isNamed);
+                }));
+  }
+
+  private List<String> missingTopics(ConsumeOpen options) {
+    return options.getTopicsList().stream()
+        .filter(topic -> broker.image().topic(topic) == null)
+        .toList();
+  }
+
+  private void begin(SessionContext context, boolean isNamed) {
     if (context.isExactlyOnce()) {
       Async.whenDone(
-          services.decisions().begin(named.getGroup(), call),
+          services.decisions().begin(context.options().getGroup(), call),
           handle -> executor.handOff(() -> join(context, isNamed, handle)),
           error -> executor.handOff(() -> fail(error)));
     } else {
@@ -265,9 +291,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
                     .setMemberId(context.options().getMemberId())
                     .setMemberEpoch(result.getMemberEpoch())
                     .addAllMissingTopics(
-                        context.options().getTopicsList().stream()
-                            .filter(topic -> broker.image().topic(topic) == null)
-                            .toList())
+                        mayLackTopics ? List.of() : missingTopics(context.options()))
                     .setTransaction(transaction)
                     .setResumeWindowMs(context.options().getResumeWindowMs()))
             .build());

@@ -231,7 +231,10 @@ public final class OpenProducerHandler {
     }
     return Async.ifAccepted(
         validId,
-        ok -> topics.find(request.getTopic(), call).thenCompose(topic -> openHere(topic, request)));
+        ok ->
+            topics
+                .find(request.getTopic(), request.getPartitionsList(), call)
+                .thenCompose(topic -> openHere(topic, request)));
   }
 
   private CompletableFuture<OpenInPartitionsResponse> openHere(

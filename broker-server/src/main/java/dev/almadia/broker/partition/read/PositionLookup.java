@@ -100,12 +100,12 @@ public final class PositionLookup {
     return Math.max(found.getHighWatermark(), found.getLogEndOffset());
   }
 
-  /** Finds a topic, waiting briefly for one just created elsewhere. The future never fails. */
+  /** Finds a topic, also one just created elsewhere. The future never fails. */
   public CompletableFuture<Decision<TopicImage>> topic(String name) {
     return topic(name, 0);
   }
 
-  /** Finds a topic, and also waits briefly for a partition that may just have been added. */
+  /** Finds a topic. If the result lacks the partition, the partition does not exist. */
   public CompletableFuture<Decision<TopicImage>> topic(String name, int partition) {
     return Async.decided(topics.find(name, partition, CallContext.current()));
   }

@@ -18,6 +18,7 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
+import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
@@ -59,9 +60,12 @@ public final class PartitionTrims {
   /** Starts the trim. Call it on the thread of the call's handler. */
   public CompletableFuture<TrimPartitionResponse> start(TrimPartitionRequest request) {
     Decision<Ok> checked = check(request);
+    CallContext call = CallContext.current();
     return checked.isRefused()
         ? Async.refused(checked.error())
-        : new Trim(request, CallContext.current()).start();
+        : Async.inCall(
+            new TopicLookup(context).find(request.getTopic(), request.getPartition(), call),
+            topic -> new Trim(request, call).start());
   }
 
   private static Decision<Ok> check(TrimPartitionRequest request) {

@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ public final class Authenticator implements AutoCloseable {
   private static final int TOKEN_CHARS_MAX = 8 << 10;
 
   private final Supplier<AccessImage> access;
+  private final Supplier<CompletableFuture<Ok>> barrier;
   private final SecurityRuntime runtime;
   private final FailureDelay delay;
   private final PasswordChecks passwords;
@@ -51,10 +53,19 @@ public final class Authenticator implements AutoCloseable {
   private final @Nullable JwtVerifier jwts;
   private final @Nullable OidcLogin login;
 
-  /** Starts to load the issuer's keys. Without JWT settings it has no threads and no timers. */
+  /**
+   * Starts to load the issuer's keys. Without JWT settings it has no threads and no timers.
+   *
+   * @param barrier completes when {@code access} has all earlier changes, or fails with a retryable
+   *     error
+   */
   public Authenticator(
-      SecurityConfig.@Nullable Jwt jwt, Supplier<AccessImage> access, SecurityRuntime runtime) {
+      SecurityConfig.@Nullable Jwt jwt,
+      Supplier<AccessImage> access,
+      Supplier<CompletableFuture<Ok>> barrier,
+      SecurityRuntime runtime) {
     this.access = access;
+    this.barrier = barrier;
     this.runtime = runtime;
     delay = new FailureDelay(runtime);
     passwords = new PasswordChecks(access);
@@ -85,7 +96,7 @@ public final class Authenticator implements AutoCloseable {
 
   /**
    * Returns the caller, {@link Caller#ANONYMOUS} without credentials, or fails with a {@link
-   * BrokerException}. The future is already complete, except for a new JWT and for a delayed
+   * BrokerException}. The future is already complete, except for a new JWT, a password and a
    * refusal.
    *
    * @param authorization the header's value
@@ -96,29 +107,101 @@ public final class Authenticator implements AutoCloseable {
       @Nullable String authorization,
       @Nullable SSLSession session,
       @Nullable SocketAddress address) {
+    long revision = access.get().revision();
     CompletableFuture<Caller> result = new CompletableFuture<>();
+    settle(
+        identify(authorization, session, address),
+        result,
+        refusal -> {
+          if (isStored(authorization)) {
+            retryAfterBarrier(
+                revision,
+                refusal,
+                () -> identify(authorization, session, address),
+                result,
+                address);
+          } else {
+            refuse(result, refusal, address);
+          }
+        });
+    return result;
+  }
+
+  /**
+   * Completes the result, unless the credentials are at fault. A retryable error is not their
+   * fault.
+   */
+  private void settle(
+      CompletableFuture<Caller> identity,
+      CompletableFuture<Caller> result,
+      Consumer<Throwable> onRefusal) {
     var unused =
-        identify(authorization, session, address)
+        identity
             .thenApply(caller -> recheck(caller).map(ok -> caller).value())
             .whenComplete(
                 (caller, thrown) -> {
                   if (thrown == null) {
                     result.complete(caller);
+                  } else if (causeOf(thrown) instanceof BrokerException refused
+                      && refused.error().retryAfterMs() == 0) {
+                    onRefusal.accept(refused);
                   } else {
-                    fail(result, Objects.requireNonNullElse(thrown.getCause(), thrown), address);
+                    result.completeExceptionally(causeOf(thrown));
                   }
                 });
-    return result;
   }
 
-  /** An error that may be retried is not the caller's fault. */
-  private void fail(
+  private static Throwable causeOf(Throwable thrown) {
+    return Objects.requireNonNullElse(thrown.getCause(), thrown);
+  }
+
+  /** Whether the header has the form of an API key or a password, which the metadata hold. */
+  private static boolean isStored(@Nullable String authorization) {
+    return authorization != null
+        && (isBasic(authorization)
+            || (isBearer(authorization)
+                && ApiTokens.idOf(authorization.substring(BEARER.length()).strip()) != null));
+  }
+
+  /**
+   * A key or password may be newer than this broker's metadata. A wrong secret takes this way too,
+   * so that it looks like an unknown name. A failed barrier counts as a failure of the address, or
+   * passwords could be guessed at full speed while the metadata have no leader.
+   *
+   * @param revision of the rights that refused the credentials
+   */
+  private void retryAfterBarrier(
+      long revision,
+      Throwable refusal,
+      Supplier<CompletableFuture<Caller>> identify,
+      CompletableFuture<Caller> result,
+      @Nullable SocketAddress address) {
+    var unused =
+        barrier
+            .get()
+            .whenComplete(
+                (passed, thrown) -> {
+                  Consumer<Throwable> refuse =
+                      last -> refuse(result, thrown == null ? last : causeOf(thrown), address);
+                  if (access.get().revision() == revision) {
+                    refuse.accept(refusal);
+                  } else {
+                    settle(identify.get(), result, refuse);
+                  }
+                });
+  }
+
+  private void refuse(
       CompletableFuture<Caller> result, Throwable cause, @Nullable SocketAddress address) {
-    if (cause instanceof BrokerException refused && refused.error().retryAfterMs() == 0) {
-      delay.refuse(AuditLog.hostOf(address), () -> result.completeExceptionally(cause));
-    } else {
-      result.completeExceptionally(cause);
-    }
+    delay.refuse(AuditLog.hostOf(address), () -> result.completeExceptionally(cause));
+  }
+
+  private static boolean isBasic(String authorization) {
+    return authorization.regionMatches(true, 0, BASIC, 0, BASIC.length());
+  }
+
+  private static boolean isBearer(String authorization) {
+    return authorization.regionMatches(true, 0, BEARER, 0, BEARER.length());
   }
 
   private CompletableFuture<Caller> identify(
@@ -130,8 +213,7 @@ public final class Authenticator implements AutoCloseable {
         return CompletableFuture.completedFuture(
             session == null ? Caller.ANONYMOUS : CertificateNames.callerOf(session).value());
       }
-      if (authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())
-          && access.get().passwordCount() > 0) {
+      if (isBasic(authorization) && access.get().passwordCount() > 0) {
         String[] pair = pairOf(authorization);
         return passwords.check(pair[0], pair[1], delay.isSuspect(AuditLog.hostOf(address)));
       }
@@ -177,7 +259,7 @@ public final class Authenticator implements AutoCloseable {
   }
 
   private static String tokenOf(String authorization) {
-    if (!authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+    if (!isBearer(authorization)) {
       throw CredentialProblem.MALFORMED_HEADER.exception();
     }
     String token = authorization.substring(BEARER.length()).strip();

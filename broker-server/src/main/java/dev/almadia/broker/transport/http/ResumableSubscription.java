@@ -9,6 +9,7 @@ import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolveOffsetsResponse;
 import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.SubscribeRequest;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,41 +53,68 @@ final class ResumableSubscription {
     Map<Integer, Long> resumed = Cursor.parse("offsets", offsets);
     resumed.putAll(
         Cursor.parse(Cursor.LAST_EVENT_ID, exchange.request().header(Cursor.LAST_EVENT_ID)));
+    Consumer<Map<Integer, Long>> subscribe = resolved -> subscribe(resolved, resumed, encoder);
     resolveStarts(
         resolved -> {
-          starts.putAll(resolved);
-          check(starts.keySet(), resumed.keySet());
-          starts.putAll(resumed);
-          boolean isWhole = request.getPartitionsCount() == 0;
-          if (isWhole
-              && starts.keySet().stream()
-                  .allMatch(one -> added.contains(one) || resumed.containsKey(one))) {
-            // The cursor is older than the partitions that it lacks: the client has seen nothing
-            // there.
-            added.forEach(partition -> starts.put(partition, resumed.getOrDefault(partition, 0L)));
-          }
-          SubscribeRequest.Builder exact =
-              request.toBuilder()
-                  .clearStart()
-                  .clearStop()
-                  .setFollowGrowth(isWhole || request.getFollowGrowth())
-                  .clearPartitions()
-                  .addAllPartitions(starts.keySet())
-                  .clearStartOffsets()
-                  .addAllStartOffsets(starts.values());
-          Consumer<Map<Integer, Long>> subscribe =
-              stops ->
-                  ResponseStream.start(
-                      exchange,
-                      rpcs.get(DataMethods.SUBSCRIBE.getFullMethodName()),
-                      exact.addAllStopOffsets(stops.values()).build().toByteString(),
-                      encoder.apply(new Cursor(starts)));
-          if (request.hasStop()) {
-            resolve(request.getStop(), exact.getPartitionsList(), subscribe);
+          if (request.getPartitionsCount() > 0 || resolved.keySet().containsAll(resumed.keySet())) {
+            subscribe.accept(resolved);
           } else {
-            subscribe.accept(Map.of());
+            catchUp(Collections.max(resumed.keySet()), () -> resolveStarts(subscribe));
           }
         });
+  }
+
+  /**
+   * A cursor from another broker may name a partition that this one has not heard of. A call that
+   * names the partition makes it catch up, or fails with a retryable error.
+   */
+  private void catchUp(int partition, Runnable next) {
+    var lookup =
+        ResolveOffsetsRequest.newBuilder().setTopic(request.getTopic()).addPartitions(partition);
+    HttpCall.unary(
+        exchange,
+        rpcs.get(DataMethods.RESOLVE.getFullMethodName()),
+        lookup.build().toByteString(),
+        response -> next.run(),
+        exchange::fail);
+  }
+
+  private void subscribe(
+      Map<Integer, Long> resolved,
+      Map<Integer, Long> resumed,
+      Function<Cursor, ResponseStream.Encoder> encoder) {
+    starts.putAll(resolved);
+    check(starts.keySet(), resumed.keySet());
+    starts.putAll(resumed);
+    boolean isWhole = request.getPartitionsCount() == 0;
+    if (isWhole
+        && starts.keySet().stream()
+            .allMatch(one -> added.contains(one) || resumed.containsKey(one))) {
+      // The cursor is older than the partitions that it lacks: the client has seen nothing
+      // there.
+      added.forEach(partition -> starts.put(partition, resumed.getOrDefault(partition, 0L)));
+    }
+    SubscribeRequest.Builder exact =
+        request.toBuilder()
+            .clearStart()
+            .clearStop()
+            .setFollowGrowth(isWhole || request.getFollowGrowth())
+            .clearPartitions()
+            .addAllPartitions(starts.keySet())
+            .clearStartOffsets()
+            .addAllStartOffsets(starts.values());
+    Consumer<Map<Integer, Long>> subscribe =
+        stops ->
+            ResponseStream.start(
+                exchange,
+                rpcs.get(DataMethods.SUBSCRIBE.getFullMethodName()),
+                exact.addAllStopOffsets(stops.values()).build().toByteString(),
+                encoder.apply(new Cursor(starts)));
+    if (request.hasStop()) {
+      resolve(request.getStop(), exact.getPartitionsList(), subscribe);
+    } else {
+      subscribe.accept(Map.of());
+    }
   }
 
   private void check(Set<Integer> partitions, Set<Integer> resumed) {

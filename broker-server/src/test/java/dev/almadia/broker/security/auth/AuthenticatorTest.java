@@ -18,9 +18,11 @@ import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.ApiTokens;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.security.ManualTime;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.HashedApiKey;
@@ -57,7 +59,9 @@ class AuthenticatorTest {
                       .setKey(
                           ApiKey.newBuilder().setId(KEY_ID).setName("ci").setExpireTimeMs(endMs)))
               .build());
-  private Authenticator authenticator = new Authenticator(null, () -> access, time.runtime);
+  private CompletableFuture<Ok> barrier = CompletableFuture.completedFuture(Ok.OK);
+  private Authenticator authenticator =
+      new Authenticator(null, () -> access, () -> barrier, time.runtime);
 
   @AfterEach
   void close() {
@@ -81,6 +85,35 @@ class AuthenticatorTest {
     assertThat(outcome(API_KEY)).isEqualTo("unknown_api_key");
     assertThat(authenticator.recheck(caller).error().metadata())
         .containsEntry("cause", "unknown_api_key");
+  }
+
+  @Test
+  void aKnownKeyWaitsForNoBarrier() {
+    barrier = new CompletableFuture<>();
+    assertThat(authenticator.authenticate("Bearer " + API_KEY, null, null)).isCompleted();
+  }
+
+  @Test
+  void aKeyThatArrivesDuringTheBarrierIsValid() {
+    AccessImage withKey = access;
+    access = AccessImage.EMPTY;
+    barrier = new CompletableFuture<>();
+    CompletableFuture<Caller> caller = authenticator.authenticate("Bearer " + API_KEY, null, null);
+    assertThat(caller).isNotDone();
+
+    access = withKey;
+    barrier.complete(Ok.OK);
+    assertThat(caller.getNow(Caller.ANONYMOUS).principal()).isEqualTo("key:ci");
+  }
+
+  @Test
+  void withoutABarrierWrongKeysGetOneRetryableErrorAndStillCountAsFailures() {
+    barrier = CompletableFuture.failedFuture(new BrokerException(Retryable.metadataBehind()));
+    for (int i = 0; i < FailureDelay.FAILURES_PER_MINUTE; i++) {
+      String wrong = API_KEY.replaceFirst(i % 2 == 0 ? "0" : "0$", "1");
+      assertThat(outcome(wrong)).isEqualTo("NO_LEADER");
+    }
+    assertThat(from(1, API_KEY.replaceFirst("0", "1"))).isNotDone();
   }
 
   @Test
@@ -220,6 +253,7 @@ class AuthenticatorTest {
         new Authenticator(
             new SecurityConfig.Jwt(TestJwts.ISSUER, TestJwts.AUDIENCE, file.toString(), ""),
             () -> access,
+            () -> barrier,
             time.runtime);
   }
 

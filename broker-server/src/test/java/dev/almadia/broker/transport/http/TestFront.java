@@ -45,6 +45,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -109,7 +110,11 @@ final class TestFront implements Closeable {
             1,
             SecurityConfig.NONE,
             state,
-            new Authenticator(null, () -> AccessImage.EMPTY, runtime),
+            new Authenticator(
+                null,
+                () -> AccessImage.EMPTY,
+                () -> CompletableFuture.completedFuture(Decision.Ok.OK),
+                runtime),
             new AuditLog(runtime, audited::add)),
         null,
         metricsOpen);
