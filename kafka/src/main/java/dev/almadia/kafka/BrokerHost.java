@@ -17,13 +17,16 @@ import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.port.PortHost;
 import dev.almadia.kafka.port.Refusal;
 import dev.almadia.kafka.port.Session;
+import io.grpc.Deadline;
 import io.micrometer.core.instrument.Timer;
 import io.netty.channel.Channel;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** A running broker as the port and the handlers see it. Any thread. */
 final class BrokerHost implements PortHost, ClusterView.Source {
@@ -102,6 +105,11 @@ final class BrokerHost implements PortHost, ClusterView.Source {
   @Override
   public MetadataImage image() {
     return running.image();
+  }
+
+  @Override
+  public CompletableFuture<?> metadataBarrier(@Nullable Deadline deadline) {
+    return running.metadataBarrier(deadline);
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.access.ApiTokens;
 import dev.almadia.broker.metadata.core.access.Passwords;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.auth.Authenticator;
 import dev.almadia.broker.security.quota.Quotas;
@@ -128,10 +129,21 @@ final class BrokerSession implements Session {
       return CompletableFuture.completedFuture(0L);
     }
     boolean isToken =
-        user.isEmpty()
-            || ApiTokens.idOf(secret.strip()) != null
-            || JWT.matcher(secret).matches()
-            || running.image().access().passwordCount() == 0;
+        user.isEmpty() || ApiTokens.idOf(secret.strip()) != null || JWT.matcher(secret).matches();
+    if (!isToken && !hasPasswords() && access.isEnforced()) {
+      // The cluster's first password may not have reached this broker yet.
+      return running
+          .metadataBarrier(null)
+          .thenComposeAsync(passed -> identify(user, secret, !hasPasswords()), channel.eventLoop());
+    }
+    return identify(user, secret, isToken || !hasPasswords());
+  }
+
+  private boolean hasPasswords() {
+    return running.image().access().passwordCount() > 0;
+  }
+
+  private CompletableFuture<Long> identify(String user, String secret, boolean isToken) {
     String authorization = isToken ? "Bearer " + secret : Authenticator.basic(user, secret);
     return access
         .identify(authorization, null, origin(ApiKeys.SASL_AUTHENTICATE))
@@ -156,6 +168,7 @@ final class BrokerSession implements Session {
     }
     return access
         .wrongPassword(origin(ApiKeys.SASL_AUTHENTICATE))
+        .thenCompose(error -> checkCurrent(password).thenApply(current -> error))
         .thenApplyAsync(
             error -> {
               access
@@ -165,6 +178,18 @@ final class BrokerSession implements Session {
               throw new BrokerException(error);
             },
             channel.eventLoop());
+  }
+
+  /** Fails with a retryable error if the exchange may have used an outdated or made-up password. */
+  private CompletableFuture<?> checkCurrent(StoredPassword used) {
+    return running
+        .metadataBarrier(null)
+        .thenRun(
+            () -> {
+              if (!password(used.getName(), used.getMechanism()).equals(used)) {
+                throw new BrokerException(Retryable.metadataBehind());
+              }
+            });
   }
 
   private long adopt(String authorization, Decision<Caller> identity) {

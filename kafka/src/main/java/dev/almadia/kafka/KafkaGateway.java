@@ -9,6 +9,7 @@ import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.broker.server.KafkaModule;
 import dev.almadia.kafka.access.AccessApis;
 import dev.almadia.kafka.admin.AdminApis;
+import dev.almadia.kafka.admin.UnknownNames;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.data.DataApis;
@@ -67,6 +68,6 @@ public final class KafkaGateway implements KafkaModule {
             parts.services().kafkaGroups(cluster.isProxy()),
             queues,
             parts.config().kafka().sessionTimeoutMsMin()));
-    return apis;
+    return apis.stream().map(api -> UnknownNames.guard(cluster, api)).toList();
   }
 }

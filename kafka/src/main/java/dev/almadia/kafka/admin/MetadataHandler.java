@@ -9,10 +9,12 @@ import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.KeyedRows;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
+import io.grpc.Deadline;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
@@ -34,6 +36,12 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
   private static final int LISTENER_NOT_FOUND_VERSION = 6;
   private static final int TOPIC_IDS_VERSION = 12;
 
+  /**
+   * The wait for the metadata leader if a topic is unknown. It is short, because the connection's
+   * other requests and the leaders of the known topics wait too.
+   */
+  private static final long BARRIER_MS = 2_000;
+
   private final ClusterView cluster;
   private final TopicHandlers topics;
 
@@ -45,7 +53,7 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
   @Override
   public CompletableFuture<MetadataResponseData> handle(
       RequestContext context, MetadataRequestData request) {
-    return describeTopics(context, request)
+    return describeCurrent(context, request)
         .thenApply(
             described -> {
               var response =
@@ -79,8 +87,31 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
             });
   }
 
-  private CompletableFuture<List<MetadataResponseTopic>> describeTopics(
+  /** Admin clients take an unknown topic as final, so it needs a barrier. */
+  private CompletableFuture<List<MetadataResponseTopic>> describeCurrent(
       RequestContext context, MetadataRequestData request) {
+    var lacks = new UnknownNames(cluster, context);
+    if (request.topics() == null
+        || request.topics().stream()
+            .noneMatch(topic -> lacks.nameOrId(topic.name(), topic.topicId(), 0))) {
+      return describeTopics(context, request, true);
+    }
+    return cluster
+        .catchUp(Deadline.after(BARRIER_MS, TimeUnit.MILLISECONDS))
+        .thenComposeAsync(
+            isCurrent -> describeTopics(context, request, isCurrent), context.executor());
+  }
+
+  /** Kafka gives this error for a topic that is being created, and clients ask again. */
+  private static MetadataResponseTopic doubted(MetadataResponseTopic topic, boolean isCurrent) {
+    boolean isUnknown =
+        topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
+            || topic.errorCode() == Errors.UNKNOWN_TOPIC_ID.code();
+    return isUnknown && !isCurrent ? topic.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code()) : topic;
+  }
+
+  private CompletableFuture<List<MetadataResponseTopic>> describeTopics(
+      RequestContext context, MetadataRequestData request, boolean isCurrent) {
     List<MetadataRequestTopic> asked = request.topics();
     if (asked == null || (asked.isEmpty() && context.version() == 0)) {
       return CompletableFuture.completedFuture(
@@ -100,13 +131,14 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
         return CompletableFuture.completedFuture(
             asked.stream().map(MetadataHandler::invalid).toList());
       }
-      return CompletableFuture.completedFuture(ids.stream().map(id -> byId(context, id)).toList());
+      return CompletableFuture.completedFuture(
+          ids.stream().map(id -> doubted(byId(context, id), isCurrent)).toList());
     }
     List<MetadataResponseTopic> found =
         asked.stream()
             .map(MetadataRequestTopic::name)
             .distinct()
-            .map(name -> byName(context, name))
+            .map(name -> doubted(byName(context, name), isCurrent))
             .toList();
     List<String> missing =
         found.stream()
@@ -141,7 +173,10 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
       @Nullable CreatableTopicResult creation) {
     Errors error = Errors.forCode(creation == null ? before.errorCode() : creation.errorCode());
     return switch (error) {
-      case NONE -> byName(context, before.name());
+      case NONE ->
+          creation == null
+              ? byName(context, before.name())
+              : doubted(byName(context, before.name()), false);
       case TOPIC_ALREADY_EXISTS, NOT_CONTROLLER, REQUEST_TIMED_OUT ->
           failed(before.name(), Errors.LEADER_NOT_AVAILABLE);
       default -> failed(before.name(), error);

@@ -28,7 +28,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
  * others. Any thread.
  */
 public final class ShareConfigs {
-  private static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
+  static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
   private static final String LEASE = "share.record.lock.duration.ms";
   private static final String DELIVERIES = "share.delivery.count.limit";
   private static final String OPEN = "share.partition.max.record.locks";

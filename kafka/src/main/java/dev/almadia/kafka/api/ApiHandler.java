@@ -17,7 +17,8 @@ public interface ApiHandler<Q extends ApiMessage, R extends ApiMessage> {
    * handler may keep and change them.
    *
    * @return completed on any thread. If the handler throws or fails with a {@code BrokerException}
-   *     or Kafka's {@code ApiException}, every part of the request gets that error
+   *     or Kafka's {@code ApiException}, every part of the request gets that error. A {@code
+   *     DisconnectException} ends the connection
    */
   CompletableFuture<R> handle(RequestContext context, Q request);
 }

@@ -10,9 +10,11 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.routing.core.LeaderTable;
+import io.grpc.Deadline;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
@@ -46,6 +48,9 @@ public final class ClusterView {
 
     /** The newest metadata. */
     MetadataImage image();
+
+    /** Completes when {@link #image} has all earlier changes, or fails with a retryable error. */
+    CompletableFuture<?> metadataBarrier(@Nullable Deadline deadline);
 
     /** The known leader of a Raft group. */
     LeaderTable.Leader leaderOf(long groupId);
@@ -92,6 +97,14 @@ public final class ClusterView {
   /** The newest metadata. */
   public MetadataImage image() {
     return source.image();
+  }
+
+  /**
+   * Tells whether this broker has caught up with the metadata leader, so that a name that it does
+   * not know is unknown. Never fails.
+   */
+  public CompletableFuture<Boolean> catchUp(@Nullable Deadline deadline) {
+    return source.metadataBarrier(deadline).handle((passed, thrown) -> thrown == null);
   }
 
   /** Whether this broker poses as the whole cluster, and forwards what it does not lead. */

@@ -308,12 +308,41 @@ public final class GroupApis {
   }
 
   private CompletableFuture<DeletableGroupResult> deleteOne(RequestContext context, String group) {
-    if (shares.exists(group)) {
-      return shares
-          .delete(context, group)
-          .thenApply(
-              error -> resultOf(group, error.error().code()).setErrorMessage(error.message()));
-    }
+    return shares.exists(group)
+        ? deleteShares(context, group)
+        : deleteConsumers(context, group)
+            .thenCompose(
+                result ->
+                    result.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()
+                        ? deleteIfNewShares(context, result)
+                        : CompletableFuture.completedFuture(result));
+  }
+
+  /** This broker may not have heard of a share group of that name yet. */
+  private CompletableFuture<DeletableGroupResult> deleteIfNewShares(
+      RequestContext context, DeletableGroupResult missing) {
+    return cluster
+        .catchUp(null)
+        .thenComposeAsync(
+            isCurrent ->
+                shares.exists(missing.groupId())
+                    ? deleteShares(context, missing.groupId())
+                    : CompletableFuture.completedFuture(
+                        isCurrent
+                            ? missing
+                            : missing.setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())),
+            context.executor());
+  }
+
+  private CompletableFuture<DeletableGroupResult> deleteShares(
+      RequestContext context, String group) {
+    return shares
+        .delete(context, group)
+        .thenApply(error -> resultOf(group, error.error().code()).setErrorMessage(error.message()));
+  }
+
+  private CompletableFuture<DeletableGroupResult> deleteConsumers(
+      RequestContext context, String group) {
     return gate.send(
             context,
             PERMISSION_GROUP_MANAGE,

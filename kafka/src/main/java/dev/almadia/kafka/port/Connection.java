@@ -2,6 +2,7 @@
 package dev.almadia.kafka.port;
 
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.kafka.api.Api;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -26,6 +27,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
@@ -388,6 +390,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
     if (thrown instanceof Refusal refusal) {
       throw refusal;
+    }
+    if (thrown != null && Statuses.unwrap(thrown) instanceof DisconnectException asked) {
+      throw new Refusal(Refusal.Reason.NOT_SERVING, String.valueOf(asked.getMessage()));
     }
     ApiKeys api = exchange.api();
     ApiMessage body = thrown == null ? result : exchange.responseTo(thrown);
