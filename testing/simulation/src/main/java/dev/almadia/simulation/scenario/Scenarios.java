@@ -8,6 +8,7 @@ import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
 import dev.almadia.simulation.workload.access.AccessWorkload;
 import dev.almadia.simulation.workload.admin.IdleWorkload;
+import dev.almadia.simulation.workload.admin.NewNamesWorkload;
 import dev.almadia.simulation.workload.produce.GrowthWorkload;
 import java.util.List;
 
@@ -223,6 +224,7 @@ public final class Scenarios {
                   "a topic gains partitions while producers resend by sequence and by record id",
                   kinds("metadata-cut"))
               .withWorkload(GrowthWorkload::start)
+              .withWorkload(NewNamesWorkload::start)
               .withVariants(GrowthScenario::draw),
           Scenario.of(
                   "compaction",

@@ -57,6 +57,11 @@ final class Tenant {
     return !isRevoking && grantedAt.contains(broker);
   }
 
+  /** Whether every broker must take the key for valid or answer with a retryable error. */
+  boolean hasKey() {
+    return !isRevoking;
+  }
+
   /** The brokers that must serve no call that begins now. */
   Set<Integer> revokedAt() {
     return new TreeSet<>(revokedAt);

@@ -137,6 +137,9 @@ final class TenantProbes {
             return;
           }
           counts.add("denial", "ok");
+          if (problem.is("UNAUTHENTICATED") && probe.tenant().hasKey()) {
+            broken("a new API key is not called wrong", where + ": " + problem);
+          }
           if (probe.isCovered() && probe.tenant().mustBeServedBy(probe.broker())) {
             broken("a granted right is honoured", where + ": " + problem);
           }
