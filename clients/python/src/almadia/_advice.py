@@ -70,8 +70,8 @@ ADVICE = {
     "NOT_COMPACTED": "switch compaction on with `almadia topics alter TOPIC --config compaction=on`, which removes the older records of each key",
     "SEGMENT_PENDING": "try again; `almadia partitions describe TOPIC` shows what is missing",
     "VALUE_NOT_FOUND": "check the key, or name the partition",
-    "OBJECT_STORE_UNAVAILABLE": "mend that cause and try again; `almadia doctor` shows which brokers are affected",
-    "OBJECT_STORE_UNUSABLE": "mend that cause, and repeat the command",
+    "OBJECT_STORE_UNAVAILABLE": "fix that cause and try again; `almadia doctor` shows which brokers are affected",
+    "OBJECT_STORE_UNUSABLE": "fix that cause, and repeat the command",
     "QUEUE_NOT_FOUND": "see `almadia queues list`, or create the group with `almadia queues create`",
     "QUEUE_EXISTS": "choose another name, or change the group with `almadia queues alter`",
     "LEASE_LOST": "drop this record and receive the next; if leases often expire, renew them or give the group a longer lease"
