@@ -3,6 +3,7 @@ package dev.almadia.broker.metadata.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.internal.v1.AddPartitions;
@@ -23,6 +24,7 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -237,19 +239,20 @@ class MetadataImagesTest {
   }
 
   @Test
-  void tenThousandPartitionsAreNoProblem() {
+  void aCommandAmongTenThousandPartitionsAllocatesLittleForEach() {
     threeBrokers();
     for (int topic = 0; topic < 20; topic++) {
       apply(create("t" + topic, IntStream.range(0, 500).mapToObj(i -> List.of(1, 2, 3)).toList()));
     }
-    long start = System.nanoTime();
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long bytesBefore = threads.getCurrentThreadAllocatedBytes();
     for (int i = 0; i < 50; i++) {
       apply(create("x" + i, List.of(List.of(1))));
     }
-    long perCommandMs = (System.nanoTime() - start) / 50 / 1_000_000;
+    long bytesPerCommand = (threads.getCurrentThreadAllocatedBytes() - bytesBefore) / 50;
 
     assertThat(image.partitionsByRaftGroup()).hasSize(10_050);
-    assertThat(perCommandMs).as("milliseconds of one command").isLessThan(50);
+    assertThat(bytesPerCommand / 10_000).as("bytes for each partition").isLessThan(200);
   }
 
   private static void assertConsistent(MetadataImage image) {
