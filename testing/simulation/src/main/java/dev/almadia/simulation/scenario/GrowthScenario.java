@@ -2,6 +2,7 @@
 package dev.almadia.simulation.scenario;
 
 import dev.almadia.simulation.fault.Intensity;
+import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 
@@ -25,8 +26,9 @@ final class GrowthScenario {
             : Scenarios.named(random.pick(List.of("mix", "elections", "members", "power")));
     ClusterHints hints =
         base.hints().members() ? ClusterHints.members(3, 4) : ClusterHints.sizes(3, 3, 5);
+    boolean lags = isOwn && random.chance(0.4);
     return scenario
-        .shortVariant(base.kinds())
+        .shortVariant(lags ? FaultKinds.named(List.of("metadata-lag")) : base.kinds())
         .with(isOwn ? LONG : DENSE)
         .with(hints)
         .with(base.ending());

@@ -42,6 +42,8 @@ public final class NewNamesWorkload implements Workload {
 
   private static final long PAUSE_MILLIS_MAX = 1_000;
 
+  private static final long WRONG_NAME_PAUSE_MILLIS = 200;
+
   private final SimCluster cluster;
   private final Caller caller;
   private int names;
@@ -55,6 +57,7 @@ public final class NewNamesWorkload implements Workload {
   public static Workload start(ClientWorld world, @Nullable SimCluster cluster) {
     var workload = new NewNamesWorkload(Objects.requireNonNull(cluster), world.newCaller());
     workload.createLater();
+    workload.brokers().forEach(workload::askWrongName);
     return workload;
   }
 
@@ -120,7 +123,6 @@ public final class NewNamesWorkload implements Workload {
   private <Q, R> void change(
       MethodDescriptor<Q, R> method, Q request, String topic, Runnable next) {
     int through = caller.anyBroker();
-    brokers().forEach(this::askWrongName);
     caller.call(
         method,
         request,
@@ -133,13 +135,17 @@ public final class NewNamesWorkload implements Workload {
   }
 
   private void askWrongName(int broker) {
+    if (caller.world().isStopping()) {
+      return;
+    }
     caller.call(
         TopicServiceGrpc.getGetTopicMethod(),
         GetTopicRequest.newBuilder().setTopic("never-created").build(),
         new Caller.Ask("GetTopic", broker, QUESTION_MILLIS, false),
         found ->
             caller.world().responseChecks().wrong("a wrong name is not found", found.toString()),
-        problem -> {});
+        problem ->
+            caller.process().afterMillis(WRONG_NAME_PAUSE_MILLIS, () -> askWrongName(broker)));
   }
 
   private void askAll(int partition, String topic, Runnable next) {
