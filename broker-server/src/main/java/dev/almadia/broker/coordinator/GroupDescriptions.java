@@ -192,8 +192,9 @@ public final class GroupDescriptions {
 
   private static boolean knows(MetadataImage image, GroupSource source) {
     TopicImage topic = image.topic(source.getTopic());
-    return topic != null && topic.topicId() == source.getTopicId()
-        ? source.getPartition() < topic.partitions().size()
-        : image.revision() >= source.getTopicId();
+    if (topic == null || topic.topicId() != source.getTopicId()) {
+      return image.revision() >= source.getTopicId();
+    }
+    return source.getPartition() < topic.partitions().size();
   }
 }

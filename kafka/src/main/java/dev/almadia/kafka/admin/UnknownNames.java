@@ -155,18 +155,21 @@ public final class UnknownNames {
     }
     CompletableFuture<Boolean> barrier =
         isUnknown ? cluster.catchUp(null) : CompletableFuture.completedFuture(true);
-    CompletableFuture<CompletableFuture<? extends ApiMessage>> started =
-        barrier.thenCombineAsync(
-            turns.last.handle((done, thrown) -> true),
-            (isCurrent, done) -> {
+    CompletableFuture<?> previous = turns.last;
+    CompletableFuture<Boolean> started = new CompletableFuture<>();
+    turns.last = started;
+    return previous
+        .thenCompose(done -> barrier)
+        .thenComposeAsync(
+            isCurrent -> {
+              // The next request starts in a later task of the event loop.
+              started.complete(true);
               if (!isCurrent) {
                 throw new DisconnectException("the broker has not caught up with the metadata");
               }
-              return api.handler().handle(context, request);
+              return api.handler().handle(context, request).thenApply(response -> response);
             },
             context.executor());
-    turns.last = started;
-    return started.thenCompose(answer -> answer.thenApply(response -> response));
   }
 
   private static <Q extends ApiMessage>

@@ -124,7 +124,7 @@ class UnknownNamesTest {
     assertThat(outcome(scram, scram.send(sasl(proof), 2), SaslAuthenticateResponseData::errorCode))
         .isEqualTo(DISCONNECTED);
     brokers.awaitSettled();
-    assertThat(describe(metadata, "new", "none"))
+    assertThat(describe(loggedIn(token), "new", "none"))
         .containsExactly(Errors.NONE, Errors.UNKNOWN_TOPIC_OR_PARTITION);
   }
 
