@@ -143,7 +143,7 @@ public final class AlmadiaClient implements AutoCloseable {
       if (e.code() != Status.Code.NOT_FOUND) {
         throw e;
       }
-      // The broker may not know a new topic yet. Unlike GetTopic, this call lets it catch up.
+      // A broker before 0.4.0 may not know a new topic yet. This call lets it catch up.
       Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
       return admin().resolveOffsets(topic, List.of(), latest).size();
     }
