@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.MetadataState;
@@ -12,9 +11,10 @@ import dev.almadia.internal.v1.StoredMembers;
 import dev.almadia.internal.v1.StoredNote;
 import dev.almadia.internal.v1.StoredOperation;
 import dev.almadia.internal.v1.StoredPartition;
+import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.internal.v1.StoredTopic;
+import dev.almadia.v1.QueueConfig;
 import dev.almadia.v1.Topic;
-import java.io.IOException;
 import java.util.TreeMap;
 
 /**
@@ -38,8 +38,8 @@ public final class ImageWriter {
             .putAllFormedWith(raftGroup.formedWith())
             .setLeaderBalancing(image.leaderBalancing())
             .setAccess(image.access().asChange())
-            .setAccessRevision(image.access().revision())
-            .addAllQueueGroups(image.queueGroups().values());
+            .setAccessRevision(image.access().revision());
+    image.queueGroups().values().forEach(group -> state.addQueueGroups(withSortedConfigs(group)));
     image.brokers().values().forEach(broker -> state.addBrokers(broker(broker)));
     image.topics().values().forEach(topic -> state.addTopics(topic(topic)));
     image.operations().values().forEach(operation -> state.addOperations(operation(operation)));
@@ -54,20 +54,20 @@ public final class ImageWriter {
                             BrokerRegistration.newBuilder()
                                 .setBrokerId(broker)
                                 .setIncarnation(disk))));
-    return withSortedMaps(state.build());
+    return state.build().toByteArray();
   }
 
-  /** Protobuf otherwise writes a map, such as a queue group's Kafka configs, as it was filled. */
-  private static byte[] withSortedMaps(MetadataState state) {
-    byte[] bytes = new byte[state.getSerializedSize()];
-    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-    out.useDeterministicSerialization();
-    try {
-      state.writeTo(out);
-    } catch (IOException e) {
-      throw new IllegalStateException("the array has the size of the message", e);
-    }
-    return bytes;
+  /** Protobuf writes a map in the order in which it was filled. */
+  private static StoredQueueGroup withSortedConfigs(StoredQueueGroup group) {
+    QueueConfig config = group.getConfig();
+    return config.getKafkaConfigsCount() == 0
+        ? group
+        : group.toBuilder()
+            .setConfig(
+                config.toBuilder()
+                    .clearKafkaConfigs()
+                    .putAllKafkaConfigs(new TreeMap<>(config.getKafkaConfigsMap())))
+            .build();
   }
 
   private static StoredBroker.Builder broker(BrokerImage broker) {
