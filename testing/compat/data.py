@@ -4,6 +4,7 @@
 
   ALMADIA=/path/to/released/almadia testing/compat/data.py make VERSION    writes VERSION/data-*.tar.xz; `record` calls it
   testing/compat/data.py check [VERSION]                                   opens copies with today's version; compares and compacts all
+  DAYS_AHEAD=400 testing/compat/data.py check                              the same with the brokers' clocks ahead; needs libfaketime
 
 An archive holds the directories of brokers that were ended by kill -9. Its `expected.json` has what the release itself showed when it
 started from them: records, topics, producers, groups, queues, keys, users, roles and quotas.

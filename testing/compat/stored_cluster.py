@@ -4,6 +4,7 @@
 import base64
 import hashlib
 import json
+import os
 import pathlib
 from typing import Any, NamedTuple
 
@@ -14,6 +15,10 @@ from kafka_cluster import KafkaCluster, run_kcat
 
 FLAGS = ("--set", "memtable-bytes=1MiB", "--set", "election-timeout-ms=2000")
 VALUE_CHARS_MAX = 1_000
+DAYS_AHEAD = int(os.environ.get("DAYS_AHEAD", "0"))
+# Only brokers get this clock, because Python and kcat do not run reliably under libfaketime.
+CLOCK_AHEAD = {"LD_PRELOAD": "/usr/$LIB/faketime/libfaketimeMT.so.1", "FAKETIME": f"+{DAYS_AHEAD}d",
+               "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
 # What a partition shows of its segments, and a queue of its records. Protobuf's JSON leaves out a zero.
 SEGMENT_FIELDS = ("segments", "compactedBefore", "uploadedBytes", "uploadedLocalBytes")
 QUEUE_FIELDS = ("backlog", "leased", "waiting", "dead", "deliveries", "accepted", "deadLettered", "discarded", "lost")
@@ -52,10 +57,16 @@ class StoredCluster(KafkaCluster):
             self.flags += ("--set", f"object-store=file:{self.bucket}")
         if kind.secured:
             certificates = Certificates(self)
+            if DAYS_AHEAD:
+                certificates.run("renew", "--valid", f"{DAYS_AHEAD + 365}d")
             certificates.log_in()
             self.certs = certificates.directory / "admin"
             for broker in self.ids:
                 self.environments[broker]["ALMADIA_CERTS"] = str(certificates.directory / f"broker-{broker}")
+        if DAYS_AHEAD:
+            demand(any(pathlib.Path("/usr/lib").glob("*/faketime")), "DAYS_AHEAD needs libfaketime (Debian: apt install libfaketime)")
+            for environment in self.environments.values():
+                environment.update(CLOCK_AHEAD)
 
     def api(self, token: str = "") -> JsonApi:
         return JsonApi(self, certs=self.certs, token=token)
