@@ -67,9 +67,13 @@ def secure_start(cluster: Cluster, args: argparse.Namespace) -> str:
         # Fails if the port is taken, so that the script cannot talk to another server.
         socket.create_server(("127.0.0.1", port)).close()
     checks = """almadia consume orders --offset start --until-end -f 'admin reads %v\\n'
-                almadia consume orders --offset start --until-end --token-file shop.token || echo writer exits with $?"""
+                almadia consume orders --offset start --until-end --token-file shop.token || echo writer exits with $?
+                echo canary-of-the-audit-log | almadia keys password shop"""
     with terminal.run("start", start + checks) as said:
         for expected in "admin reads paid", "reason=ACCESS_DENIED", "writer exits with 5":
             demand(expected in said, f"'{expected}' is missing:\n{said[-2000:]}")
         demand((cluster.directory / "shop.token").read_text().strip() not in said, "a broker or a command printed the token")
+        log = terminal.directory / "start.log"
+        wait_until(lambda: "AccessService/SetPassword" in log.read_text(), "the new password is audited")
+        demand("canary" not in log.read_text(), "a broker or a command printed the password")
     return "the secure demo and three brokers with certificates work as the README has them; a writer's key writes and cannot read"

@@ -3,7 +3,6 @@ package dev.almadia.broker.server.gate;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import com.google.protobuf.TextFormat;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
@@ -70,9 +69,7 @@ record Permit(
     return new Permit(broker, rule, origin, identity, true);
   }
 
-  /**
-   * Audits an allowed call if it manages something. Such requests hold neither records nor secrets.
-   */
+  /** Audits an allowed call if it manages something. Such requests hold no records. */
   void auditIfChange(Message request, Status status, Metadata trailers) {
     if ((access().isOff() && !rule.isAboutAccess()) || !isChange(request)) {
       return;
@@ -82,7 +79,7 @@ record Permit(
         .auditChange(
             caller(),
             origin,
-            TextFormat.printer().emittingSingleLine(true).printToString(request).strip(),
+            RequestText.of(request),
             error == null ? status.getCode().name() : Statuses.nameOf(error));
   }
 
