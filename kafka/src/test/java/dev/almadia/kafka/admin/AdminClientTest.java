@@ -176,6 +176,12 @@ class AdminClientTest {
     return admin.listPartitionReassignments().reassignments().get();
   }
 
+  /** The admin client may list moves on one broker, and describe a topic on another. */
+  private static void awaitEndOfMoves() {
+    await().until(() -> moves().isEmpty());
+    cluster.brokers().awaitSettled();
+  }
+
   private static KafkaFuture<Void> elect(ElectionType type, TopicPartition partition) {
     return admin.electLeaders(type, Set.of(partition)).all();
   }
@@ -193,7 +199,7 @@ class AdminClientTest {
     assertFails(move(new TopicPartition("shifted", 1), 1, 3), Errors.UNKNOWN_TOPIC_OR_PARTITION);
 
     move(partition, 3, 1).get();
-    await().until(() -> moves().isEmpty());
+    awaitEndOfMoves();
     assertThat(describe("shifted").partitions().get(0).isr())
         .extracting(Node::id)
         .containsExactly(3, 1);
@@ -240,7 +246,7 @@ class AdminClientTest {
         .all()
         .get();
 
-    await().until(() -> moves().isEmpty());
+    awaitEndOfMoves();
     assertThat(describe("stuck").partitions().get(0).replicas())
         .extracting(Node::id)
         .containsExactly(1);
