@@ -2,9 +2,7 @@
 package dev.almadia.cli.common;
 
 import dev.almadia.cli.text.LineWrapper;
-import java.io.DataInputStream;
 import java.io.FileDescriptor;
-import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,9 +37,7 @@ public record Console(
     PrintStream err =
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
     return new Console(
-        // Java 17's FileInputStream.readNBytes seeks, which fails on a pipe. The wrapper only
-        // reads.
-        new DataInputStream(new FileInputStream(FileDescriptor.in)),
+        new StandardInput(),
         StandardStreams.isPipe(1)
             ? CheckedPrintStream.toPipe(out, () -> StandardStreams.isReaderGone(FileDescriptor.out))
             : CheckedPrintStream.toFile(out),
