@@ -10,6 +10,7 @@ import dev.almadia.cli.bench.BenchCommand;
 import dev.almadia.cli.brokers.BrokersCommand;
 import dev.almadia.cli.certs.CertsCommand;
 import dev.almadia.cli.cluster.ClusterCommand;
+import dev.almadia.cli.cluster.StoreCommand;
 import dev.almadia.cli.consume.ConsumeCommand;
 import dev.almadia.cli.consume.GetCommand;
 import dev.almadia.cli.demo.DemoCommand;
@@ -70,6 +71,7 @@ final class RootCommand {
           QueuesCommand.class,
           TransactionsCommand.class,
           ClusterCommand.class,
+          StoreCommand.class,
           BrokersCommand.class,
           OperationsCommand.class,
           AccessCommand.class,

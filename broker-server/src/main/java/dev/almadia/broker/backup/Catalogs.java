@@ -1,50 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.backup;
 
-import com.google.common.primitives.Longs;
+import com.google.common.collect.Lists;
+import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.config.ObjectStoreConfig;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
-import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
-import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.Bucket;
+import dev.almadia.broker.partition.tier.Document;
+import dev.almadia.broker.partition.tier.Documents;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
+import dev.almadia.broker.partition.tier.StoreMarker;
 import dev.almadia.broker.routing.Async;
-import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.Catalog;
-import dev.almadia.internal.v1.CatalogGroup;
-import dev.almadia.internal.v1.CatalogTopic;
-import dev.almadia.internal.v1.GroupRecord;
-import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.internal.v1.CatalogReport;
+import dev.almadia.internal.v1.DiscardObjectsResponse;
+import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.RecordCatalog;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.storage.objects.ObjectStore;
-import dev.almadia.storage.objects.ObjectStore.Item;
-import dev.almadia.storage.objects.ObjectStoreException;
 import io.grpc.Deadline;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves the topics, access rules and consumer offsets in the object store, and deletes the objects
- * of deleted topics. Only the metadata leader does it, and only once the store has the marker. One
- * turn at a time, on any thread.
+ * Saves the topics, access rules and consumer offsets in the object store, and keeps the newest
+ * catalog and the marker intact. Only the metadata leader does it, and only once the cluster uses
+ * the store. One turn at a time, on any thread.
  */
 public final class Catalogs {
   private static final Logger LOG = LoggerFactory.getLogger(Catalogs.class);
@@ -55,19 +54,19 @@ public final class Catalogs {
    */
   private static final int TURNS_PER_MANIFEST = 6;
 
-  private final BrokerContext broker;
+  private final ControlContext broker;
   private final Bucket bucket;
-  private final GroupCalls groups;
+  private final CatalogContent content;
   private final ObjectStoreConfig config;
 
-  /** The state of a term in which this broker leads; null while it does not. */
-  private @Nullable Term leading;
+  /** The state of the last term in which this broker has led; null if there was none. */
+  private volatile @Nullable Term leading;
 
-  public Catalogs(BrokerContext broker, Bucket bucket, GroupCalls groups) {
+  public Catalogs(ControlContext broker, Bucket bucket, GroupCalls groups) {
     this.broker = broker;
     this.bucket = bucket;
-    this.groups = groups;
     this.config = bucket.config();
+    this.content = new CatalogContent(broker, groups, config);
   }
 
   /** Begins to take turns, until the broker ends. */
@@ -83,225 +82,273 @@ public final class Catalogs {
     }
   }
 
+  /** Deletes the catalogs and folders of other histories. It fails unless this broker leads. */
+  public CompletableFuture<DiscardObjectsResponse> discard() {
+    Term term = term();
+    return term == null
+        ? Async.refused(LeaderReads.noLeader(broker, MetadataImage.METADATA_GROUP))
+        : term.shelf
+            .discard()
+            .thenApply(
+                response -> {
+                  term.foreignCount = response.getKept();
+                  report(term);
+                  return response;
+                });
+  }
+
   /** The bucket has logged a failure of its own. */
   private void ended(@Nullable Throwable thrown) {
-    if (thrown != null
-        && !(Statuses.unwrap(thrown) instanceof BrokerException)
-        && !broker.isStopping()) {
-      LOG.warn("the catalog is not saved: {}", Statuses.unwrap(thrown).toString());
+    Throwable cause = thrown == null ? null : Statuses.unwrap(thrown);
+    if (cause != null && !(cause instanceof BrokerException) && !broker.isStopping()) {
+      LOG.warn("the catalog is not saved: {}", cause.toString());
+    }
+    Term term = term();
+    if (term == null) {
+      bucket.setCatalogReport(CatalogReport.getDefaultInstance());
+    } else {
+      // A change of leaders is no problem of the store.
+      boolean isOfStore =
+          cause instanceof BrokerException e ? Retryable.isOfObjectStore(e.error()) : cause != null;
+      term.problem = cause != null && isOfStore ? String.valueOf(cause.getMessage()) : "";
+      report(term);
     }
     start();
   }
 
-  private CompletableFuture<Ok> turn() {
+  private void report(Term term) {
+    bucket.setCatalogReport(
+        CatalogReport.newBuilder()
+            .setProblem(term.problem)
+            .setBackupAgeMs(term.ageMs)
+            .setForeignObjects(term.foreignCount)
+            .build());
+  }
+
+  /** Null unless this broker leads the metadata. */
+  private synchronized @Nullable Term term() {
     GroupView view = broker.raft().view(MetadataImage.METADATA_GROUP);
-    if (view == null
-        || !view.leads()
-        || view.appliedIndex() < view.commitIndex()
-        || !Features.isUsed(Feature.OBJECT_STORE, broker.image())) {
-      return CompletableFuture.completedFuture(Ok.OK);
+    if (view == null || !view.leads() || !Features.isUsed(Feature.OBJECT_STORE, broker.image())) {
+      return null;
     }
-    Term term = leading == null || leading.number != view.term() ? new Term(view.term()) : leading;
+    Term known = leading;
+    Term term = known == null || known.number != view.term() ? new Term(view.term()) : known;
     leading = term;
-    return term.turn(broker.image());
+    return term;
+  }
+
+  private CompletableFuture<Ok> turn() {
+    Term term = term();
+    return term == null ? CompletableFuture.completedFuture(Ok.OK) : term.turn();
   }
 
   private final class Term {
     private final long number;
     private final ObjectKeys keys = bucket.keys();
+    private final CatalogShelf shelf;
 
-    /** The newest catalog; null until the store is known to have the marker. */
+    /** The newest intact catalog of this history; null until the store was inspected. */
     private @Nullable Catalog saved;
 
+    /** A catalog must be written even if nothing has changed. */
+    private boolean isDue;
+
+    private int epoch = Lineage.NONE;
     private long written;
     private long revision;
+    private int markerLosses;
     private Deadline offsetsDue = broker.deadlineAfter(0);
+    private Deadline inspectionDue = broker.deadlineAfter(0);
     private Deadline sweepDue = broker.deadlineAfter(0);
+
+    /** When the catalog last had all tiered partitions. */
+    private long completeNanos = broker.nanoTime();
+
+    // An operator's discard reads these too.
+    private volatile String problem = "";
+    private volatile long ageMs;
+    private volatile int foreignCount;
 
     Term(long number) {
       this.number = number;
+      this.shelf = new CatalogShelf(broker, bucket, number);
     }
 
-    CompletableFuture<Ok> turn(MetadataImage image) {
-      Catalog before = saved;
-      if (image.revision() == revision && !offsetsDue.isExpired()) {
+    CompletableFuture<Ok> turn() {
+      MetadataImage image = broker.image();
+      measure(image);
+      boolean isInspectionDue = inspectionDue.isExpired() || markerLosses != bucket.markerLosses();
+      if (image.revision() == revision && !offsetsDue.isExpired() && !isInspectionDue && !isDue) {
         return CompletableFuture.completedFuture(Ok.OK);
       }
-      if (before == null) {
-        return load(image);
+      if (saved == null && !hasTieredTopic(image)) {
+        return startIfMarked(image);
       }
+      return saved == null || isInspectionDue ? inspect() : save();
+    }
+
+    /** A cluster without a tiered topic may have no store, and that is no problem. */
+    private CompletableFuture<Ok> startIfMarked(MetadataImage image) {
+      return bucket
+          .callUnchecked(Lane.UPKEEP, store -> StoreMarker.isIn(store, keys))
+          .thenCompose(
+              isMarked -> {
+                if (isMarked) {
+                  return inspect();
+                }
+                revision = image.revision();
+                offsetsDue = broker.deadlineAfter(config.catalogMs());
+                inspectionDue = offsetsDue;
+                return CompletableFuture.completedFuture(Ok.OK);
+              });
+    }
+
+    private static boolean hasTieredTopic(MetadataImage image) {
+      return image.topics().values().stream()
+          .anyMatch(topic -> TopicTiering.wasEverOn(topic.config()));
+    }
+
+    /** A restore finds no record of a partition that the catalog lacks. */
+    private void measure(MetadataImage image) {
+      Catalog catalog = saved;
+      if (catalog == null || (image.revision() == revision && !isDue)) {
+        ageMs = 0;
+        completeNanos = broker.nanoTime();
+        return;
+      }
+      Set<Long> named =
+          catalog.getTopicsList().stream()
+              .filter(topic -> TopicTiering.wasEverOn(topic.getTopic().getConfig()))
+              .flatMap(topic -> topic.getGroupIdsList().stream())
+              .collect(Collectors.toSet());
+      boolean isComplete =
+          image.partitionsByRaftGroup().values().stream()
+              .allMatch(
+                  placed ->
+                      !TopicTiering.isOn(placed.topic().config())
+                          || named.contains(placed.partition().raftGroupId()));
+      completeNanos = isComplete ? broker.nanoTime() : completeNanos;
+      ageMs = TimeUnit.NANOSECONDS.toMillis(broker.nanoTime() - completeNanos);
+    }
+
+    /** Checks the newest catalog, saves a new one if need be, and sweeps. */
+    private CompletableFuture<Ok> inspect() {
+      int losses = bucket.markerLosses();
+      return shelf
+          .inspect()
+          .thenCompose(
+              found ->
+                  bucket
+                      .call(Lane.UPKEEP, store -> newestIntact(store, found.own()))
+                      .thenCompose(
+                          newest -> {
+                            take(found, newest);
+                            markerLosses = losses;
+                            inspectionDue = broker.deadlineAfter(config.catalogMs());
+                            return save();
+                          })
+                      .thenCompose(ok -> sweep(found)));
+    }
+
+    /** The newest catalog that can be read, and whether there is no later one that cannot. */
+    private record Newest(Catalog catalog, boolean isLast) {}
+
+    private Newest newestIntact(ObjectStore store, List<Document> own) {
+      boolean isLast = true;
+      for (Document document : Lists.reverse(own)) {
+        boolean unused = Documents.repair(store, document);
+        Catalog catalog = Documents.read(store, document, Catalog.parser());
+        if (catalog != null) {
+          return new Newest(catalog, isLast);
+        }
+        isLast = false;
+      }
+      return new Newest(Catalog.getDefaultInstance(), isLast);
+    }
+
+    private void take(CatalogShelf.Found found, Newest newest) {
+      Catalog before = saved;
+      boolean isLost =
+          !newest.isLast()
+              || (before != null && before.getTimeMs() != newest.catalog().getTimeMs());
+      // Another history learns of this one only by a catalog that it does not know.
+      isDue |=
+          isLost
+              || (before == null && Features.isUsed(Feature.LINEAGE, broker.image()))
+              || (foreignCount == 0 && found.foreignCount() > 0);
+      foreignCount = found.foreignCount();
+      if (before == null && (!newest.isLast() || newest.catalog().getTimeMs() == 0)) {
+        // A lost catalog may have named deleted topics, so those wait once more.
+        sweepDue = broker.deadlineAfter(config.keepDeletedMs());
+      }
+      saved = before == null ? newest.catalog() : before;
+    }
+
+    private CompletableFuture<Ok> save() {
+      Catalog before = Objects.requireNonNull(saved);
+      MetadataImage image = broker.image();
       boolean readsOffsets = offsetsDue.isExpired();
       return (readsOffsets
-              ? readOffsets(before)
+              ? content.readOffsets(before)
               : CompletableFuture.completedFuture(before.getGroupsList()))
           .thenCompose(
-              offsets -> save(before, catalogOf(image, before).addAllGroups(offsets).build()))
-          .thenCompose(
+              offsets ->
+                  writeIfChanged(before, content.of(image, before).addAllGroups(offsets).build()))
+          .thenApply(
               catalog -> {
                 saved = catalog;
+                isDue = false;
+                ageMs = 0;
                 revision = image.revision();
                 offsetsDue = readsOffsets ? broker.deadlineAfter(config.catalogMs()) : offsetsDue;
-                return sweepDue.isExpired()
-                    ? sweep(image, catalog)
-                    : CompletableFuture.completedFuture(Ok.OK);
+                return Ok.OK;
               });
-    }
-
-    private CompletableFuture<Ok> load(MetadataImage image) {
-      return bucket
-          .callUnchecked(
-              Lane.UPKEEP,
-              store ->
-                  Bucket.has(store, keys.marker())
-                      ? Optional.of(newestIntact(store))
-                      : Optional.<Catalog>empty())
-          .thenCompose(
-              found -> {
-                saved = found.orElse(null);
-                revision = saved == null ? image.revision() : 0;
-                offsetsDue = broker.deadlineAfter(saved == null ? config.catalogMs() : 0);
-                return saved == null ? CompletableFuture.completedFuture(Ok.OK) : turn(image);
-              });
-    }
-
-    /**
-     * A damaged catalog must not stop new ones. It may have named deleted topics, so those wait
-     * once more.
-     */
-    private Catalog newestIntact(ObjectStore store) {
-      try {
-        return Backups.newestCatalog(store, keys);
-      } catch (ObjectStoreException e) {
-        if (e.reason() != ObjectStoreException.Reason.DAMAGED) {
-          throw e;
-        }
-        LOG.warn("a new catalog is written, because {}", e.getMessage());
-        sweepDue = broker.deadlineAfter(config.keepDeletedMs());
-        return Catalog.getDefaultInstance();
-      }
     }
 
     /** Returns the catalog that counts afterwards. */
-    private CompletableFuture<Catalog> save(Catalog before, Catalog now) {
-      if (now.toBuilder().setTimeMs(before.getTimeMs()).build().equals(before)) {
+    private CompletableFuture<Catalog> writeIfChanged(Catalog before, Catalog now) {
+      if (!isDue
+          && before.toBuilder().setTimeMs(now.getTimeMs()).clearLineage().build().equals(now)) {
         return CompletableFuture.completedFuture(before);
       }
-      String key = keys.catalog(number, ++written);
-      return bucket.run(Lane.UPKEEP, store -> Backups.write(store, key, now)).thenApply(ok -> now);
+      // A write that fails may leave one copy, or may be on its way.
+      isDue = true;
+      long position = ++written;
+      return recorded(now, position)
+          .thenCompose(
+              catalog -> {
+                String key =
+                    keys.catalog(
+                        number, position, catalog.hasLineage() ? epoch : Lineage.NONE, catalog);
+                shelf.trust(key);
+                return bucket
+                    .run(Lane.UPKEEP, store -> Documents.write(store, key, catalog))
+                    .thenApply(ok -> catalog);
+              });
     }
 
-    private CompletableFuture<Ok> sweep(MetadataImage image, Catalog catalog) {
+    /** The metadata has a catalog before the store does, so no own one ever looks foreign. */
+    private CompletableFuture<Catalog> recorded(Catalog catalog, long position) {
+      if (!Features.isUsed(Feature.LINEAGE, broker.image())) {
+        return CompletableFuture.completedFuture(catalog);
+      }
+      epoch = epoch == Lineage.NONE ? 1 + broker.random(Integer.MAX_VALUE) : epoch;
+      return broker
+          .proposeMetadata(
+              MetadataCommand.newBuilder()
+                  .setTimeMs(broker.wallMillis())
+                  .setRecordCatalog(RecordCatalog.newBuilder().setEpoch(epoch).setNumber(position))
+                  .build())
+          .thenApply(
+              result -> catalog.toBuilder().setLineage(result.image().catalogs().state()).build());
+    }
+
+    private CompletableFuture<Ok> sweep(CatalogShelf.Found found) {
+      if (!sweepDue.isExpired()) {
+        return CompletableFuture.completedFuture(Ok.OK);
+      }
       sweepDue = broker.deadlineAfter(config.keepMs());
-      long oldMs = broker.wallMillis() - config.keepDeletedMs();
-      return bucket.run(
-          Lane.UPKEEP,
-          store -> {
-            Set<Long> kept =
-                catalog.getTopicsList().stream()
-                    .flatMap(topic -> topic.getGroupIdsList().stream())
-                    .collect(Collectors.toSet());
-            List<Long> deleted =
-                store.list(keys.top()).stream()
-                    .map(item -> Longs.tryParse(item.name().replace("/", "")))
-                    .filter(id -> id != null && image.isDeleted(id) && !kept.contains(id))
-                    .toList();
-            if (!deleted.isEmpty() && !isRestoreUnfinished(store, image)) {
-              deleted.forEach(id -> deleteAll(store, keys.folder(id)));
-            }
-            List<Item> catalogs = Backups.list(store, keys.catalogs());
-            catalogs.subList(0, Math.max(0, catalogs.size() - 1)).stream()
-                .filter(item -> item.writtenMs() <= oldMs)
-                .forEach(item -> store.delete(keys.catalogs() + item.name()));
-          });
+      return shelf.sweep(found, Objects.requireNonNull(saved));
     }
-
-    /** Whether a partition may still read the objects of its source. */
-    private boolean isRestoreUnfinished(ObjectStore store, MetadataImage image) {
-      return image.topics().values().stream()
-          .flatMap(
-              topic ->
-                  topic.partitions().stream()
-                      .limit(topic.config().getRestoredFrom().getGroupIdsCount()))
-          .anyMatch(partition -> Backups.needsSource(store, keys, partition.raftGroupId()));
-    }
-  }
-
-  private static void deleteAll(ObjectStore store, String folder) {
-    // Manifests go first, so that none names a deleted object.
-    List<Item> items = store.list(folder);
-    items.stream()
-        .filter(item -> item.name().endsWith("/"))
-        .forEach(inner -> deleteAll(store, folder + inner.name()));
-    items.stream()
-        .filter(item -> !item.name().endsWith("/"))
-        .forEach(item -> store.delete(folder + item.name()));
-  }
-
-  /** A deleted topic that may have objects stays in the catalog for a while. */
-  private Catalog.Builder catalogOf(MetadataImage image, Catalog before) {
-    long nowMs = broker.wallMillis();
-    Catalog.Builder catalog =
-        Catalog.newBuilder().setTimeMs(nowMs).setAccess(image.access().asChange());
-    for (TopicImage topic : image.topics().values()) {
-      if (!TopicNames.isInternal(topic.name())) {
-        catalog
-            .addTopicsBuilder()
-            .setTopic(Topics.toProto(topic))
-            .addAllGroupIds(topic.partitions().stream().map(PartitionImage::raftGroupId).toList());
-      }
-    }
-    long oldMs = broker.agingMillis(config.keepDeletedMs()) - config.keepDeletedMs();
-    for (CatalogTopic topic : before.getTopicsList()) {
-      long deletedMs = topic.getDeletedMs() == 0 ? nowMs : topic.getDeletedMs();
-      if (image.isDeleted(topic.getGroupIds(0))
-          && TopicTiering.wasEverOn(topic.getTopic().getConfig())
-          && deletedMs > oldMs) {
-        catalog.addTopics(topic.toBuilder().setDeletedMs(deletedMs));
-      }
-    }
-    return catalog;
-  }
-
-  /** Reads the groups one by one. While a coordinator is down, the last offsets stay. */
-  private CompletableFuture<List<CatalogGroup>> readOffsets(Catalog before) {
-    if (broker.image().topic(TopicNames.GROUPS) == null) {
-      return CompletableFuture.completedFuture(List.of());
-    }
-    List<CatalogGroup> found = new ArrayList<>();
-    return groups
-        .readAll(0, null)
-        .thenCompose(
-            all ->
-                Async.inTurn(
-                    broker,
-                    all.stream()
-                        .flatMap(one -> one.getGroupsList().stream())
-                        .map(GroupRecord::getGroup)
-                        .sorted()
-                        .toList(),
-                    name ->
-                        groups
-                            .read(name, null)
-                            .thenAccept(
-                                read ->
-                                    read.getGroupsList().stream()
-                                        .map(Catalogs::offsetsOf)
-                                        .filter(group -> group.getOffsetsCount() > 0)
-                                        .forEach(found::add))))
-        .handle((ok, thrown) -> thrown == null ? found : before.getGroupsList());
-  }
-
-  private static CatalogGroup offsetsOf(GroupRecord group) {
-    CatalogGroup.Builder saved = CatalogGroup.newBuilder().setGroup(group.getGroup());
-    group.getPartitionsList().stream()
-        .filter(PartitionRecord::hasCommittedOffset)
-        .forEach(
-            one ->
-                saved
-                    .addOffsetsBuilder()
-                    .setSource(one.getSource())
-                    .setOffset(one.getCommittedOffset())
-                    .setNote(one.getNote()));
-    return saved.build();
   }
 }

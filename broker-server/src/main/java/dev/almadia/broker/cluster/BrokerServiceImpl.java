@@ -9,7 +9,7 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.log.ReplicaDigests;
 import dev.almadia.broker.partition.retention.RetentionImpacts;
-import dev.almadia.broker.partition.segment.SegmentCopies;
+import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.security.tls.PeerIdentity;
@@ -23,10 +23,14 @@ import dev.almadia.internal.v1.CheckObjectStoreRequest;
 import dev.almadia.internal.v1.CheckObjectStoreResponse;
 import dev.almadia.internal.v1.CheckSegmentsRequest;
 import dev.almadia.internal.v1.CheckSegmentsResponse;
+import dev.almadia.internal.v1.ConfirmObjectRequest;
+import dev.almadia.internal.v1.ConfirmObjectResponse;
 import dev.almadia.internal.v1.CreateCoordinatorsRequest;
 import dev.almadia.internal.v1.CreateCoordinatorsResponse;
 import dev.almadia.internal.v1.DigestReplicaRequest;
 import dev.almadia.internal.v1.DigestReplicaResponse;
+import dev.almadia.internal.v1.DiscardObjectsRequest;
+import dev.almadia.internal.v1.DiscardObjectsResponse;
 import dev.almadia.internal.v1.ForceGroupsRequest;
 import dev.almadia.internal.v1.ForceGroupsResponse;
 import dev.almadia.internal.v1.GetBrokerStatusRequest;
@@ -47,6 +51,8 @@ import dev.almadia.internal.v1.RecordRecoveryRequest;
 import dev.almadia.internal.v1.RecordRecoveryResponse;
 import dev.almadia.internal.v1.RegisterBrokerRequest;
 import dev.almadia.internal.v1.RegisterBrokerResponse;
+import dev.almadia.internal.v1.RepairObjectRequest;
+import dev.almadia.internal.v1.RepairObjectResponse;
 import dev.almadia.internal.v1.ReportDamageRequest;
 import dev.almadia.internal.v1.ReportDamageResponse;
 import dev.almadia.internal.v1.SettleGroups;
@@ -74,12 +80,12 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final CoordinatorTopic coordinators;
   private final RetentionImpacts impacts;
   private final DiskRedundancyCheck redundancy;
-  private final SegmentCopies segments;
-  private final TopicRestores restores;
+  private final SegmentJobs segments;
+  private final StoreMarking marking;
 
-  BrokerServiceImpl(ControlParts parts, SegmentCopies segments) {
+  BrokerServiceImpl(ControlParts parts, SegmentJobs segments) {
     this.segments = segments;
-    this.restores = new TopicRestores(parts);
+    this.marking = new StoreMarking(parts);
     this.context = parts.context();
     this.router = parts.router();
     this.disk = parts.disk();
@@ -324,13 +330,13 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
         out,
         request.getSegment().isEmpty()
             ? StateTransfers.serve(context.raft(), request)
-            : segments.read(request));
+            : segments.copies().read(request));
   }
 
   @Override
   public void prepareSegment(
       PrepareSegmentRequest request, StreamObserver<PrepareSegmentResponse> out) {
-    Answers.sendWhenDone(out, segments.prepare(request));
+    Answers.sendWhenDone(out, segments.copies().prepare(request));
   }
 
   @Override
@@ -340,9 +346,26 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   }
 
   @Override
+  public void confirmObject(
+      ConfirmObjectRequest request, StreamObserver<ConfirmObjectResponse> out) {
+    Answers.sendWhenDone(out, segments.copies().confirmObject(request));
+  }
+
+  @Override
+  public void repairObject(RepairObjectRequest request, StreamObserver<RepairObjectResponse> out) {
+    Answers.sendWhenDone(out, segments.copies().repairObject(request));
+  }
+
+  @Override
+  public void discardObjects(
+      DiscardObjectsRequest request, StreamObserver<DiscardObjectsResponse> out) {
+    Answers.sendWhenDone(out, segments.discard(request));
+  }
+
+  @Override
   public void checkObjectStore(
       CheckObjectStoreRequest request, StreamObserver<CheckObjectStoreResponse> out) {
-    Answers.sendWhenDone(out, restores.readProbe(request));
+    Answers.sendWhenDone(out, marking.readProbe(request));
   }
 
   @Override

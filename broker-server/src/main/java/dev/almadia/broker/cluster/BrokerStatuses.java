@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.core.health.BrokerReading;
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.cluster.monitor.BrokerPoll;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
+import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.GetBrokerStatusRequest;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
@@ -19,6 +20,7 @@ public final class BrokerStatuses {
   private final ControlContext context;
   private final BrokerPoll poll;
   private final DiskGuard disk;
+  private final Bucket bucket;
   private final LoadSampler load;
   private final SecurityState security;
   private final Map<String, String> sharedSettings;
@@ -27,6 +29,7 @@ public final class BrokerStatuses {
     this.context = parts.context();
     this.poll = new BrokerPoll(context, parts.forwarder());
     this.disk = parts.disk();
+    this.bucket = parts.partitions().segments().bucket();
     this.load = parts.load();
     this.security = parts.security();
     this.sharedSettings = parts.facts().sharedSettings();
@@ -43,6 +46,7 @@ public final class BrokerStatuses {
             .setReserveBytes(disk.reserveBytes())
             .setStopping(context.isShuttingDown())
             .setCertificate(security.certificate())
+            .setCatalog(bucket.catalogReport())
             .setOpenToNetwork(security.isOpenToNetwork())
             .putAllSharedSettings(sharedSettings);
     if (request.getIncludeLoad()) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.partition.segment.SegmentCopies;
+import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.v1.ClusterServiceGrpc;
 import io.grpc.BindableService;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -48,7 +48,7 @@ public final class ControlServices {
   }
 
   /** For brokers: internal port only. */
-  public static BindableService forBrokers(ControlParts parts, SegmentCopies segments) {
+  public static BindableService forBrokers(ControlParts parts, SegmentJobs segments) {
     return new BrokerServiceImpl(parts, segments);
   }
 

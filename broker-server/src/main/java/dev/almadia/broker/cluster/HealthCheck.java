@@ -19,11 +19,9 @@ import dev.almadia.v1.Severity;
 import dev.almadia.v1.Upgrade;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -35,7 +33,6 @@ final class HealthCheck {
   private static final int NAMED_MAX = 20;
 
   private static final long LATE_MS_MAX = TimeUnit.HOURS.toMillis(1);
-  private static final long UPLOAD_LATE_MS_MAX = TimeUnit.MINUTES.toMillis(10);
 
   private static final String UNDER_REPLICATED_HINT =
       "start the brokers of its replicas; if all are running, let them catch up"
@@ -49,7 +46,7 @@ final class HealthCheck {
   private final List<Finding> findings = new ArrayList<>();
   private int lostCount;
   private int failingCount;
-  private final Set<Integer> withoutStore = new HashSet<>();
+  private final BackupFindings backup = new BackupFindings();
 
   HealthCheck(
       ControlContext context, Router router, DiskGuard disk, MetadataImage image, Reports reports) {
@@ -69,11 +66,14 @@ final class HealthCheck {
       checkPartitions();
     }
     readings.forEach(this::checkDisk);
+    readings.forEach((broker, reading) -> backup.addCatalog(broker, reading.status().getCatalog()));
+    findings.addAll(backup.findings());
     findings.sort(Comparator.comparing((Finding finding) -> -finding.getSeverityValue()));
     return GetClusterHealthResponse.newBuilder()
         .setHealthy(findings.isEmpty())
         .addAllFindings(findings)
         .addAllNotes(notes())
+        .addAllNotes(backup.notes())
         .addAllNotes(AdvisoryRules.ofUncompactedTopics(image))
         .build();
   }
@@ -194,7 +194,8 @@ final class HealthCheck {
 
       if (leader != null) {
         checkSegments(partition, leader.getSegments(), late);
-        if (leader.getSegments().getUploadLateMs() > UPLOAD_LATE_MS_MAX) {
+        backup.addLeader(partition, leader.getSegments());
+        if (BackupFindings.isLate(leader.getSegments())) {
           unsaved.add(partition);
         }
       }
@@ -205,7 +206,7 @@ final class HealthCheck {
           addProblem(partition, broker, report);
         }
         if (report != null) {
-          checkObjects(partition, broker, report.getSegments());
+          backup.addReplica(partition, broker, report.getSegments());
         }
       }
       if (Partitions.isUnderReplicated(partition, leader, reports)) {
@@ -274,35 +275,6 @@ final class HealthCheck {
           "check the disks of its replicas; it is tried again every few seconds");
     } else if (report.getLateMs() > LATE_MS_MAX) {
       late.add(partition);
-    }
-  }
-
-  private void checkObjects(PartitionOfTopic partition, int broker, SegmentReport report) {
-    if (!report.getStoreProblem().isEmpty() && withoutStore.add(broker)) {
-      add(
-          "OBJECT_STORE_FAILING",
-          Severity.SEVERITY_WARNING,
-          "brokers/" + broker,
-          "topic '"
-              + partition.topic().name()
-              + "' on broker "
-              + broker
-              + ": "
-              + report.getStoreProblem(),
-          "fix the cause; the broker tries again every few seconds, and keeps the records on its disk");
-    }
-    if (!report.getObjectProblem().isEmpty() && lostCount++ < NAMED_MAX) {
-      add(
-          "OBJECT_LOST",
-          Severity.SEVERITY_CRITICAL,
-          nameOf(partition),
-          "partition "
-              + partition.partition().partition()
-              + " of topic '"
-              + partition.topic().name()
-              + "' cannot read "
-              + report.getObjectProblem(),
-          "put the object back, or give those records up: almadia explain OBJECT_LOST");
     }
   }
 

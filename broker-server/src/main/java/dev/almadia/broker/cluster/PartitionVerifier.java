@@ -6,7 +6,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.partition.log.ReplicaDigests;
-import dev.almadia.broker.partition.segment.SegmentCopies;
+import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -46,7 +46,7 @@ final class PartitionVerifier {
   private final ReplicaDigests own;
   private final SegmentVerifier segments;
 
-  PartitionVerifier(ControlParts parts, ReplicaReports reports, SegmentCopies copies) {
+  PartitionVerifier(ControlParts parts, ReplicaReports reports, SegmentJobs copies) {
     this.segments = new SegmentVerifier(parts, copies);
     this.context = parts.context();
     this.forwarder = parts.forwarder();

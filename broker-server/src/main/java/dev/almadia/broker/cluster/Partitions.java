@@ -107,6 +107,8 @@ final class Partitions {
           .setUploadedBytes(leader.getSegments().getUploadedBytes())
           .setUploadedLocalBytes(leader.getSegments().getUploadedLocalBytes())
           .setUploadLateMs(leader.getSegments().getUploadLateMs())
+          .setBackupAgeMs(leader.getSegments().getBackupAgeMs())
+          .setCopyBytes(leader.getSegments().getCopyBytes())
           .setHighWatermark(leader.getHighWatermark() - leader.getUnstableOffsets())
           .setLogEndOffset(leader.getHighWatermark())
           .setCommitIndex(leader.getCommitIndex());

@@ -5,9 +5,10 @@ import dev.almadia.broker.cluster.ReplicaReports.Reports;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.partition.segment.SegmentCopies;
+import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -27,11 +28,13 @@ import org.jspecify.annotations.Nullable;
 final class SegmentVerifier {
   private final BrokerContext context;
   private final Forwarder forwarder;
-  private final SegmentCopies own;
+  private final Router router;
+  private final SegmentJobs own;
 
-  SegmentVerifier(ControlParts parts, SegmentCopies own) {
+  SegmentVerifier(ControlParts parts, SegmentJobs own) {
     this.context = parts.context();
     this.forwarder = parts.forwarder();
+    this.router = parts.router();
     this.own = own;
   }
 
@@ -55,18 +58,21 @@ final class SegmentVerifier {
         CheckSegmentsRequest.newBuilder().setGroupId(raftGroupId).setReadsObjects(readsObjects);
     List<ReplicaDigest.Builder> replicas =
         answer.getReplicasBuilderList().stream().filter(replica -> !replica.hasFailure()).toList();
+    // A follower's list may lack the newest objects.
+    int leader = router.leaderOf(raftGroupId).brokerId();
+    int checker =
+        replicas.isEmpty() || replicas.stream().anyMatch(replica -> replica.getBrokerId() == leader)
+            ? leader
+            : replicas.get(0).getBrokerId();
     return Async.all(
             replicas.stream()
-                // The objects are the same for all, so the first replica checks them.
+                // The objects are the same for all, so one replica checks them.
                 .map(
                     replica ->
                         Async.decided(
                             check(
                                 replica.getBrokerId(),
-                                request
-                                    .setListsObjects(
-                                        replica.getBrokerId() == replicas.get(0).getBrokerId())
-                                    .build(),
+                                request.setListsObjects(replica.getBrokerId() == checker).build(),
                                 deadline)))
                 .toList())
         .thenApply(

@@ -4,10 +4,8 @@ package dev.almadia.broker.cluster;
 import com.google.common.collect.Lists;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
@@ -23,17 +21,12 @@ import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
-import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.Catalog;
 import dev.almadia.internal.v1.CatalogTopic;
-import dev.almadia.internal.v1.CheckObjectStoreRequest;
-import dev.almadia.internal.v1.CheckObjectStoreResponse;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.store.StoreException;
-import dev.almadia.storage.objects.Content;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Permission;
@@ -41,27 +34,23 @@ import dev.almadia.v1.RestoreSource;
 import dev.almadia.v1.RestoredTopic;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
-import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares topics that need the object store: it checks the store before the first of them, and
- * finds what a restore brings back. Any thread; nothing blocks.
+ * Prepares topics that need the object store, and finds what a restore brings back. Any thread;
+ * nothing blocks.
  */
 public final class TopicRestores {
   private static final String FIELD = "restore_from";
-  private static final long CHECK_MS = 20_000;
-  private static final int PROBE_BYTES = 8;
 
   /** One request reads the manifests of this many partitions. */
   private static final int MANIFESTS_AT_ONCE = 16;
 
   private final ControlContext context;
-  private final Forwarder forwarder;
+  private final StoreMarking marking;
   private final Bucket bucket;
 
   /** A request for a new topic, and where its records come from; null for an empty topic. */
@@ -74,90 +63,13 @@ public final class TopicRestores {
 
   public TopicRestores(ControlParts parts) {
     this.context = parts.context();
-    this.forwarder = parts.forwarder();
+    this.marking = new StoreMarking(parts);
     this.bucket = parts.partitions().segments().bucket();
   }
 
-  /**
-   * Writes the marker if every broker can use the same store. Once a topic has used it, nothing is
-   * checked, so topics can be changed while it is down.
-   */
+  /** See {@link StoreMarking#checkStore}. */
   public CompletableFuture<Ok> checkStore() {
-    MetadataImage image = context.image();
-    Features.check(Feature.OBJECT_STORE, image).require();
-    if (image.topics().values().stream()
-        .anyMatch(topic -> TopicTiering.wasEverOn(topic.config()))) {
-      return CompletableFuture.completedFuture(Ok.OK);
-    }
-    ObjectKeys keys = bucket.keys();
-    Content content = Content.of(image.clusterId().getBytes(StandardCharsets.UTF_8));
-    var request =
-        CheckObjectStoreRequest.newBuilder()
-            .setProbe(HexFormat.of().formatHex(context.secureRandom(PROBE_BYTES)))
-            .build();
-    String probe = keys.probe(request.getProbe());
-    return bucket
-        .callUnchecked(
-            Lane.UPKEEP,
-            store -> {
-              store.put(probe, content);
-              return Bucket.has(store, probe) && !store.list(keys.top()).isEmpty();
-            })
-        .thenCompose(
-            stored ->
-                Async.all(
-                    image.brokers().keySet().stream()
-                        .filter(id -> id != context.brokerId())
-                        .map(id -> Async.decided(ask(id, request)))
-                        .toList()))
-        .thenCompose(
-            answers ->
-                bucket.callUnchecked(
-                    Lane.UPKEEP,
-                    store -> {
-                      store.delete(probe);
-                      answers.forEach(Decision::require);
-                      store.put(keys.marker(), content);
-                      return Ok.OK;
-                    }))
-        .exceptionallyCompose(TopicRestores::refusal);
-  }
-
-  private CompletableFuture<CheckObjectStoreResponse> ask(
-      int brokerId, CheckObjectStoreRequest request) {
-    return context.isReachable(brokerId)
-        ? forwarder.unary(
-            Forwarder.Destination.of(brokerId),
-            BrokerServiceGrpc.getCheckObjectStoreMethod(),
-            request,
-            Forwarder.Effect.READ,
-            context.deadlineAfter(CHECK_MS))
-        : Async.refused(
-            BrokerError.of(
-                ErrorReason.ERROR_REASON_OBJECT_STORE_UNAVAILABLE,
-                "Broker "
-                    + brokerId
-                    + " is down; all brokers must check the object store before its first use",
-                "broker_id",
-                brokerId));
-  }
-
-  /**
-   * Serves CheckObjectStore. A missing probe is told only to the caller, because a caller that has
-   * given up deletes it.
-   */
-  CompletableFuture<CheckObjectStoreResponse> readProbe(CheckObjectStoreRequest request) {
-    return bucket
-        .callUnchecked(
-            Lane.UPKEEP, store -> Bucket.has(store, bucket.keys().probe(request.getProbe())))
-        .thenApply(
-            isThere -> {
-              if (!isThere) {
-                throw bucket.error(
-                    "it lacks what another broker has just written; all brokers need the same object-store");
-              }
-              return CheckObjectStoreResponse.getDefaultInstance();
-            });
+    return marking.checkStore();
   }
 
   /**
@@ -305,7 +217,7 @@ public final class TopicRestores {
    * A person waits for these calls, and the cause is mostly a setting. So clients do not repeat
    * them.
    */
-  private static <T> CompletableFuture<T> refusal(Throwable thrown) {
+  static <T> CompletableFuture<T> refusal(Throwable thrown) {
     Throwable cause = Statuses.unwrap(thrown);
     if (cause instanceof StoreException) {
       return Async.refused(

@@ -37,6 +37,8 @@ import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.DeleteTopicResponse;
+import dev.almadia.v1.DiscardOtherHistoriesRequest;
+import dev.almadia.v1.DiscardOtherHistoriesResponse;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetPartitionRequest;
 import dev.almadia.v1.GetPartitionResponse;
@@ -46,6 +48,8 @@ import dev.almadia.v1.ListPartitionsRequest;
 import dev.almadia.v1.ListPartitionsResponse;
 import dev.almadia.v1.ListTopicsRequest;
 import dev.almadia.v1.ListTopicsResponse;
+import dev.almadia.v1.MarkObjectStoreRequest;
+import dev.almadia.v1.MarkObjectStoreResponse;
 import dev.almadia.v1.Partition;
 import dev.almadia.v1.RestoreClusterRequest;
 import dev.almadia.v1.RestoreClusterResponse;
@@ -84,21 +88,19 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   private final CompactionCalls compaction;
 
   private final TopicRestores restores;
-  private final Function<RestoreClusterRequest, CompletableFuture<RestoreClusterResponse>>
-      clusterRestore;
+  private final StoreMarking marking;
+  private final BackupCalls backup;
 
-  public TopicServiceImpl(
-      ControlParts parts,
-      CompactionCalls compaction,
-      Function<RestoreClusterRequest, CompletableFuture<RestoreClusterResponse>> clusterRestore) {
+  public TopicServiceImpl(ControlParts parts, CompactionCalls compaction, BackupCalls backup) {
     this.restores = new TopicRestores(parts);
-    this.clusterRestore = clusterRestore;
+    this.marking = new StoreMarking(parts);
+    this.backup = backup;
     this.compaction = compaction;
     this.context = parts.context();
     this.server = parts.facts();
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
-    this.verifier = new PartitionVerifier(parts, reports, compaction.copies());
+    this.verifier = new PartitionVerifier(parts, reports, compaction.jobs());
     this.trims =
         new PartitionTrims(parts.context(), parts.router(), parts.forwarder(), parts.partitions());
     this.impacts =
@@ -127,7 +129,19 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   @Override
   public void restoreCluster(
       RestoreClusterRequest request, StreamObserver<RestoreClusterResponse> out) {
-    Answers.sendWhenDone(out, clusterRestore.apply(request));
+    Answers.sendWhenDone(out, backup.restoreCluster(request));
+  }
+
+  @Override
+  public void markObjectStore(
+      MarkObjectStoreRequest request, StreamObserver<MarkObjectStoreResponse> out) {
+    Answers.sendWhenDone(out, marking.mark(request));
+  }
+
+  @Override
+  public void discardOtherHistories(
+      DiscardOtherHistoriesRequest request, StreamObserver<DiscardOtherHistoriesResponse> out) {
+    Answers.sendWhenDone(out, backup.discardOtherHistories(request));
   }
 
   /** Creates a topic with the defaults. */

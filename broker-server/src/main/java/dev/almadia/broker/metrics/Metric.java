@@ -539,7 +539,12 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.upload.late.seconds",
       "seconds",
-      "Longest time by which the uploads of a partition led here exceed tiering.lag"),
+      "Longest time by which the age of a backup exceeds tiering.lag and the pause between manifests"),
+  BACKUP_AGE(
+      Kind.GAUGE,
+      "almadia.backup.age.seconds",
+      "seconds",
+      "Age of the oldest acknowledged record that a restore would lack, of the tiered partitions led here"),
   OBJECT_REQUESTS(
       Kind.COUNTER,
       "almadia.object.requests",
@@ -561,7 +566,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.objects.lost",
       "",
-      "Listed objects that a read found missing or damaged"),
+      "Listed objects that were found missing or damaged"),
   QUEUE_RECORDS(
       Kind.GAUGE,
       "almadia.queue.records",

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
-import dev.almadia.broker.backup.Catalogs;
-import dev.almadia.broker.backup.ClusterRestore;
+import dev.almadia.broker.backup.BackupServices;
 import dev.almadia.broker.cluster.CatchUpCheck;
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.ControlServices;
@@ -99,12 +98,10 @@ public final class BrokerServices implements AutoCloseable {
     segments = startSegments(config, running, leaders, holds);
     CompactionCalls compaction = new CompactionCalls(leaders, segments);
     List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming, compaction));
-    TopicServiceImpl topics =
-        new TopicServiceImpl(
-            parts,
-            compaction,
-            new ClusterRestore(parts, groups.calls(), data.offsetLookup())::start);
-    new Catalogs(running, running.partitions().segments().bucket(), groups.calls()).start();
+    BackupServices backup =
+        new BackupServices(parts, segments, groups.calls(), data.offsetLookup());
+    backup.start();
+    TopicServiceImpl topics = new TopicServiceImpl(parts, compaction, backup);
     for (BindableService service :
         ControlServices.forClients(parts, transactions.lister(), queues::list, topics)) {
       open.add(service.bindService());
@@ -120,7 +117,7 @@ public final class BrokerServices implements AutoCloseable {
     internal.add(access.forBrokers().bindService());
     internal.addAll(data.forBrokers());
     internal.add(groups.forBrokers().bindService());
-    internal.add(PeerIdentity.around(ControlServices.forBrokers(parts, compaction.copies())));
+    internal.add(PeerIdentity.around(ControlServices.forBrokers(parts, segments)));
     for (BindableService service : running.links().services()) {
       internal.add(PeerIdentity.around(service));
     }

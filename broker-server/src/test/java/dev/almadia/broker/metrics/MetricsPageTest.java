@@ -4,6 +4,7 @@ package dev.almadia.broker.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -46,7 +47,8 @@ class MetricsPageTest {
         0,
         "",
         AccessImage.EMPTY,
-        new TreeMap<>());
+        new TreeMap<>(),
+        Lineage.EMPTY);
   }
 
   private TopicImage create(String name) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.released;
 
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
@@ -71,7 +72,7 @@ final class SegmentEntries {
 
   private Segment.Builder segment(long firstOffset, long endOffset) {
     return Segment.newBuilder()
-        .setName(list().newName(1, (int) log.lastIndex()))
+        .setName(list().newName(1, (int) log.lastIndex(), Lineage.NONE))
         .setFirstOffset(firstOffset)
         .setEndOffset(endOffset)
         .setBytes(log.random.nextInt(9_999))

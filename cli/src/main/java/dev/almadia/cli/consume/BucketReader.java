@@ -33,54 +33,18 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** Reads a topic's uploaded records from the object store, without a broker. */
 final class BucketReader {
   private static final long READ_BYTES = 8 << 20;
 
-  @Option(
-      names = "--from-store",
-      paramLabel = "STORE",
-      description =
-          "Read the uploaded records from s3://BUCKET/PREFIX or file:DIRECTORY, without a broker. TOPIC may be CLUSTER_ID/NAME or NAME@TOPIC_ID")
-  @Nullable String location;
-
-  @Option(
-      names = "--store-endpoint",
-      paramLabel = "URL",
-      description = "As the broker's object-endpoint")
-  private String endpoint = "";
-
-  @Option(
-      names = "--store-region",
-      paramLabel = "REGION",
-      description = "As the broker's object-region")
-  private String region = "";
-
-  @Option(
-      names = "--store-credentials",
-      paramLabel = "SOURCE",
-      description = "As the broker's object-credentials")
-  private String credentials = "";
-
-  void checkUnused() {
-    if (!(endpoint + region + credentials).isEmpty()) {
-      throw CliException.usage(
-          "--store-endpoint, --store-region and --store-credentials need --from-store");
-    }
-  }
+  @Mixin StoreOptions options = new StoreOptions();
 
   /** Reads the partitions one after the other; all if none is named. */
   void run(
       String source, OffsetRange range, List<Integer> partitions, Filter filter, RecordSink sink) {
-    StoreAddress address;
-    try {
-      address = new StoreAddress(String.valueOf(location), endpoint, region, credentials);
-    } catch (IllegalArgumentException e) {
-      throw CliException.usage(inOptions(e));
-    }
+    StoreAddress address = options.address();
     try (ObjectStore store = address.open()) {
       int slash = source.indexOf('/');
       String clusterId = slash < 0 ? onlyCluster(store) : source.substring(0, slash);
@@ -123,17 +87,10 @@ final class BucketReader {
           e.reason() == ObjectStoreException.Reason.UNAVAILABLE
               ? ExitCode.UNAVAILABLE
               : ExitCode.FAILED,
-          "cannot read " + address + ": " + inOptions(e));
+          "cannot read " + address + ": " + StoreOptions.inOptions(e));
     } finally {
       boolean unused = sink.flush();
     }
-  }
-
-  /** The messages name the broker's settings. */
-  private static String inOptions(RuntimeException failure) {
-    return String.valueOf(failure.getMessage())
-        .replace("object-store", "--from-store")
-        .replaceAll("object-(endpoint|region|credentials)", "--store-$1");
   }
 
   private static String onlyCluster(ObjectStore store) {

@@ -126,10 +126,10 @@ public final class ConsumeCommand extends ClientCommand {
     }
     ExitHook lineEnd = console.endsByInterrupt();
     try (lineEnd) {
-      if (store.location != null) {
+      if (store.options.location != null) {
         return readStore();
       }
-      store.checkUnused();
+      store.options.checkUnused();
       return reading.group == null ? readRange() : readAsMember();
     }
   }

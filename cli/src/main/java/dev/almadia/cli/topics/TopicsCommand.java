@@ -264,6 +264,17 @@ public final class TopicsCommand {
             .row("in the object store", Units.bytes(uploaded))
             .row("on the leaders' disks", Units.bytes(local));
       }
+      long copyBytes = partitions.stream().mapToLong(Partition::getCopyBytes).sum();
+      if (copyBytes > 0) {
+        table.row(
+            "left to copy", Units.bytes(copyBytes) + "; keep the source of the restore until then");
+      }
+      long ageMs = partitions.stream().mapToLong(Partition::getBackupAgeMs).max().orElse(0);
+      if (ageMs > 0) {
+        table.row(
+            "backup age",
+            Units.seconds((ageMs + 999) / 1000) + "; a restore would lack newer records");
+      }
     }
   }
 

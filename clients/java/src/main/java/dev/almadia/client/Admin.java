@@ -14,6 +14,8 @@ import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.DecommissionBrokerRequest;
 import dev.almadia.v1.DeleteTopicRequest;
+import dev.almadia.v1.DiscardOtherHistoriesRequest;
+import dev.almadia.v1.DiscardOtherHistoriesResponse;
 import dev.almadia.v1.DrainBrokerRequest;
 import dev.almadia.v1.FenceProducerRequest;
 import dev.almadia.v1.FenceProducerResponse;
@@ -40,6 +42,8 @@ import dev.almadia.v1.ListProducersRequest;
 import dev.almadia.v1.ListProducersResponse;
 import dev.almadia.v1.ListTopicsRequest;
 import dev.almadia.v1.ListTopicsResponse;
+import dev.almadia.v1.MarkObjectStoreRequest;
+import dev.almadia.v1.MarkObjectStoreResponse;
 import dev.almadia.v1.MoveReplicasRequest;
 import dev.almadia.v1.Operation;
 import dev.almadia.v1.OperationResponse;
@@ -142,6 +146,19 @@ public final class Admin {
    */
   public RestoreClusterResponse restoreCluster(RestoreClusterRequest request, Duration deadline) {
     return calls.read(TopicServiceGrpc.getRestoreClusterMethod(), request, deadline, deadline);
+  }
+
+  /** Makes the brokers' object store this cluster's, after it has lost the marker. */
+  public MarkObjectStoreResponse markObjectStore(
+      MarkObjectStoreRequest request, Duration deadline) {
+    return calls.read(TopicServiceGrpc.getMarkObjectStoreMethod(), request, deadline, deadline);
+  }
+
+  /** Deletes the objects that another copy of this cluster has written to the object store. */
+  public DiscardOtherHistoriesResponse discardOtherHistories(
+      DiscardOtherHistoriesRequest request, Duration deadline) {
+    return calls.read(
+        TopicServiceGrpc.getDiscardOtherHistoriesMethod(), request, deadline, deadline);
   }
 
   /** Describes a topic. */

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.internal.v1.ChangeAccess;
+import dev.almadia.internal.v1.RecordCatalog;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,6 +39,7 @@ final class ImageEdit {
   private int featureLevel;
   private String featureVersion;
   private AccessImage access;
+  private Lineage catalogs;
 
   /**
    * Begins an edit.
@@ -57,6 +60,7 @@ final class ImageEdit {
     featureLevel = before.featureLevel();
     featureVersion = before.featureVersion();
     access = before.access();
+    catalogs = before.catalogs();
   }
 
   MetadataImage before() {
@@ -127,6 +131,10 @@ final class ImageEdit {
 
   void changeAccess(ChangeAccess change) {
     access = access.apply(index, change);
+  }
+
+  void recordCatalog(RecordCatalog catalog) {
+    catalogs = catalogs.with(catalog.getEpoch(), catalog.getNumber());
   }
 
   /** Notes that the disk of a broker is not to come back. */
@@ -200,7 +208,8 @@ final class ImageEdit {
         access,
         queueGroups == null
             ? before.queueGroups()
-            : Collections.unmodifiableNavigableMap(queueGroups));
+            : Collections.unmodifiableNavigableMap(queueGroups),
+        catalogs);
   }
 
   private void replacePartitions(String name, Map<Integer, PartitionImage> changed) {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.metadata.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.features.Feature;
@@ -80,7 +81,8 @@ final class ImageReader {
         state.getFeatureLevel(),
         state.getFeatureVersion(),
         AccessImage.EMPTY.apply(state.getAccessRevision(), state.getAccess()),
-        byKey(state.getQueueGroupsList().stream(), StoredQueueGroup::getGroup));
+        byKey(state.getQueueGroupsList().stream(), StoredQueueGroup::getGroup),
+        new Lineage(state.getCatalogs()));
   }
 
   private static <K, V> NavigableMap<K, V> byKey(Stream<V> values, Function<V, K> keyOf) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.MetadataState;
@@ -39,6 +40,9 @@ public final class ImageWriter {
             .setLeaderBalancing(image.leaderBalancing())
             .setAccess(image.access().asChange())
             .setAccessRevision(image.access().revision());
+    if (image.catalogs().last() != Lineage.NONE) {
+      state.setCatalogs(image.catalogs().state());
+    }
     image.queueGroups().values().forEach(group -> state.addQueueGroups(withSortedConfigs(group)));
     image.brokers().values().forEach(broker -> state.addBrokers(broker(broker)));
     image.topics().values().forEach(topic -> state.addTopics(topic(topic)));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import java.util.List;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param featureVersion the first version with this level; empty for level 0
  * @param access the security mode, bindings, API keys, quotas and refused certificates
  * @param queueGroups by name
+ * @param catalogs the catalogs that this cluster has begun to write
  */
 public record MetadataImage(
     long revision,
@@ -44,7 +46,8 @@ public record MetadataImage(
     int featureLevel,
     String featureVersion,
     AccessImage access,
-    NavigableMap<String, StoredQueueGroup> queueGroups) {
+    NavigableMap<String, StoredQueueGroup> queueGroups,
+    Lineage catalogs) {
   /** Id of the Raft group that holds the metadata. */
   public static final long METADATA_GROUP = 0;
 
@@ -77,7 +80,8 @@ public record MetadataImage(
           0,
           "",
           AccessImage.EMPTY,
-          new TreeMap<>());
+          new TreeMap<>(),
+          Lineage.EMPTY);
 
   public record PartitionOfTopic(TopicImage topic, PartitionImage partition) {
     /** Its name in the API, such as topics/orders/partitions/3. */

@@ -53,6 +53,10 @@ public final class MetadataImages {
       case CHANGE_ACCESS -> AccessChanges.change(edit, command.getChangeAccess());
       case PUT_QUEUE_GROUP -> QueueGroupChanges.put(edit, command.getPutQueueGroup());
       case DELETE_QUEUE_GROUP -> QueueGroupChanges.delete(edit, command.getDeleteQueueGroup());
+      case RECORD_CATALOG -> {
+        edit.recordCatalog(command.getRecordCatalog());
+        yield Decision.ok();
+      }
       case COMMAND_NOT_SET ->
           Decision.refuse(Errors.invalid("command", "", "is not known to this version"));
     };

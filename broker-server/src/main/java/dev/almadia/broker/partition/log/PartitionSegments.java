@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,16 +62,14 @@ public final class PartitionSegments {
   // Written by the thread of the segments while this replica leads.
   private volatile SegmentReport progress = SegmentReport.getDefaultInstance();
 
-  /** The last object that a read found missing or damaged. Any reader writes it. */
-  private volatile @Nullable LostObject lostObject;
-
-  private record LostObject(Segment segment, String problem) {}
+  private final LostObjects lostObjects;
 
   PartitionSegments(LocalPartitions shared, long raftGroupId, SegmentTable table) {
     this.broker = shared.broker;
     this.local = shared.segments();
     this.raftGroupId = raftGroupId;
     this.table = table;
+    this.lostObjects = new LostObjects(raftGroupId, local.lostObjects, table::list);
   }
 
   /** The applied list. */
@@ -172,7 +169,7 @@ public final class PartitionSegments {
               ? String.valueOf(e.getMessage())
               : "the object " + key + " is damaged: " + e.getMessage();
       local.ranges.fail(source.object(), e);
-      markLostObject(segment, problem);
+      lostObjects.add(segment, problem);
       throw error(
           ErrorReason.ERROR_REASON_DATA_CORRUPTION,
           segment.getFirstOffset(),
@@ -181,26 +178,13 @@ public final class PartitionSegments {
     }
   }
 
-  /** Reports an object until its segment leaves the list, or a check finds all objects intact. */
-  public void markLostObject(Segment segment, String problem) {
-    LostObject lost =
-        new LostObject(
-            segment,
-            "offsets "
-                + segment.getFirstOffset()
-                + " to "
-                + (segment.getEndOffset() - 1)
-                + ": "
-                + problem);
-    if (!lost.equals(lostObject)) {
-      local.lostObjects.increment();
-      LOG.error("Raft group {} has lost {}", raftGroupId, lost.problem());
-    }
-    lostObject = lost;
+  public LostObjects lostObjects() {
+    return lostObjects;
   }
 
-  public void markObjectsIntact() {
-    lostObject = null;
+  /** Whether no list will ever name this file again. */
+  public boolean isGarbage(String name) {
+    return !table.garbage(List.of(name)).isEmpty();
   }
 
   private <T> T read(
@@ -403,10 +387,7 @@ public final class PartitionSegments {
                   ? local.bucket().problem()
                   : progress.getStoreProblem());
     }
-    LostObject lost = lostObject;
-    if (lost != null && list.contains(lost.segment())) {
-      report.setObjectProblem(lost.problem());
-    }
+    report.setLostObjects(lostObjects.count()).setObjectProblem(lostObjects.problem());
     List<Segment> missing = shelf().missing(list);
     if (!missing.isEmpty()) {
       report

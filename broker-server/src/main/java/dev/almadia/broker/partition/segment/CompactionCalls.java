@@ -55,8 +55,8 @@ public final class CompactionCalls {
     this.topics = new TopicLookup(broker);
   }
 
-  public SegmentCopies copies() {
-    return jobs.copies();
+  public SegmentJobs jobs() {
+    return jobs;
   }
 
   public CompletableFuture<GetLatestResponse> latest(GetLatestRequest request, CallContext call) {

@@ -142,7 +142,7 @@ final class CompactionPass {
     return builds
         .rewrite(
             partition,
-            changes.newName(),
+            changes.newName(before.getFirstOffset()),
             List.of(before),
             survivors::contains,
             plan.expiredBefore())

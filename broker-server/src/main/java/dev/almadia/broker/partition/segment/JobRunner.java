@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.segment.Job;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
@@ -20,7 +21,6 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.CompactPartitionResponse;
 import dev.almadia.v1.ErrorReason;
-import dev.almadia.v1.RestoreSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -56,7 +56,7 @@ final class JobRunner {
     } else if (job instanceof Job.GiveUpFile) {
       return commit(SegmentChange.newBuilder());
     } else if (job instanceof Job.MarkUploads mark) {
-      return commit(SegmentChange.newBuilder().setUploadedBefore(mark.uploadedBefore()));
+      return changes.mark(mark.uploadedBefore());
     } else if (job instanceof Job.Roll roll) {
       return roll(roll);
     } else if (job instanceof Job.IndexKeys index) {
@@ -91,7 +91,9 @@ final class JobRunner {
   }
 
   private CompletableFuture<Ok> adopt(PartitionOfTopic placed) {
-    RestoreSource source = placed.topic().config().getRestoredFrom();
+    TopicTiering.Source source =
+        Objects.requireNonNull(
+            TopicTiering.sourceOf(placed.topic().config(), placed.partition().partition()));
     SegmentList list = partition.segments().list();
     return work.onThread(
             work.bucket.call(
@@ -99,15 +101,17 @@ final class JobRunner {
                 store ->
                     Backups.manifest(
                         store,
-                        new ObjectKeys(source.getClusterId()),
-                        source.getGroupIds(placed.partition().partition()),
+                        new ObjectKeys(source.clusterId()),
+                        source.raftGroupId(),
                         list.state().getRestore().getManifest())))
         .thenCompose(
             manifest -> {
               if (partition.segments().list().version() != list.version()) {
                 throw SegmentChanges.outdated();
               }
-              return commit(TieringRules.adoption(list, term, manifest, work.limits.adoptedMax()));
+              return commit(
+                  TieringRules.adoption(
+                      list, term, changes.epoch(), manifest, work.limits.adoptedMax()));
             });
   }
 
@@ -124,7 +128,8 @@ final class JobRunner {
         .run(
             () -> {
               SegmentBuilds.Range range = rangeOf(roll);
-              return jobs.builds.roll(partition, changes.newName(), range, roll.indexesKeys());
+              return jobs.builds.roll(
+                  partition, changes.newName(range.firstOffset()), range, roll.indexesKeys());
             })
         .thenCompose(
             segment -> {
@@ -142,19 +147,24 @@ final class JobRunner {
     if (endOffset <= firstOffset) {
       throw SegmentChanges.outdated();
     }
-    // The rewrite that follows needs room too.
-    long bytesMax = roll.indexesKeys() ? work.room(true) / 4 : Long.MAX_VALUE;
+    // A rewrite may follow, and the log's space comes back later than the segment takes its own.
+    long bytesMax =
+        roll.indexesKeys() || work.isTiered(partition.raftGroupId())
+            ? work.room(true) / 4
+            : Long.MAX_VALUE;
     return new SegmentBuilds.Range(firstOffset, endOffset, bytesMax, roll.oldMs());
   }
 
   /** Replaces adjacent segments by one, and removes no record. */
   private CompletableFuture<Ok> rewrite(List<Segment> segments, boolean indexesKeys) {
+    long firstOffset = segments.get(0).getFirstOffset();
     return jobs.writes
         .run(
             () ->
                 indexesKeys
-                    ? jobs.builds.rewrite(partition, changes.newName(), segments, offset -> true, 0)
-                    : jobs.builds.join(partition, changes.newName(), segments))
+                    ? jobs.builds.rewrite(
+                        partition, changes.newName(firstOffset), segments, offset -> true, 0)
+                    : jobs.builds.join(partition, changes.newName(firstOffset), segments))
         .thenCompose(segment -> commit(SegmentChange.newBuilder().setSegment(segment)));
   }
 

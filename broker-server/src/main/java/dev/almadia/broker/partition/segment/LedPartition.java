@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.segment.Job;
 import dev.almadia.broker.partition.core.segment.PlannerState;
@@ -44,7 +45,7 @@ final class LedPartition {
   private final SegmentWork work;
   private final BrokerContext broker;
   private final SegmentPlanner planner;
-  private final Uploads uploads;
+  final PartitionBackup backup;
   private final SegmentChanges changes;
   private final JobRunner runner;
   private final PassTurn passTurn;
@@ -63,8 +64,8 @@ final class LedPartition {
     this.partition = partition;
     this.term = term;
     this.planner = new SegmentPlanner(work.limits);
-    this.uploads = new Uploads(work, partition, term, this::advance);
-    this.changes = new SegmentChanges(work, partition, term, uploads);
+    this.backup = new PartitionBackup(jobs, partition, term, this::advance);
+    this.changes = new SegmentChanges(work, partition, term, backup);
     this.runner = new JobRunner(jobs, partition, term, changes);
     this.passTurn = new PassTurn(jobs, this::onPassTurn);
     this.retryNanos = broker.nanoTime();
@@ -73,23 +74,30 @@ final class LedPartition {
   /** Called about every second. Returns how late the work is, and why it fails. */
   SegmentReport turn(GroupView view, PartitionOfTopic placed) {
     changes.watchHolders(view, !placed.partition().isSettled());
+    backup.measure(view, () -> unrolledMs(view));
     advance();
-    uploads.advance();
+    backup.advance();
     SegmentReport progress =
-        SegmentReport.newBuilder()
-            .setLateMs(state.lateMs(broker.nanoTime()))
-            .setProblem(problem)
-            .setUploadLateMs(uploads.lateMs())
-            .setStoreProblem(uploads.problem())
-            .build();
+        backup.report().setLateMs(state.lateMs(broker.nanoTime())).setProblem(problem).build();
     partition.segments().setProgress(progress);
     passTurn.adjustRate(progress.getLateMs());
     return progress;
   }
 
+  /** The append time of the first record that is in no segment; now if it cannot be read. */
+  private long unrolledMs(GroupView view) {
+    try {
+      LoggedBatch first = runner.firstUnrolled(view);
+      return first == null ? broker.wallMillis() : first.appendTimeMs();
+    } catch (StoreException | BrokerException e) {
+      // The roll reads the same batch, and reports the failure.
+      return broker.wallMillis();
+    }
+  }
+
   /** Whether a job runs, is due or has failed. */
   boolean hasWork() {
-    return isBusy || state.hasWork() || uploads.hasWork();
+    return isBusy || state.hasWork() || backup.hasWork();
   }
 
   /** Rolls the log up to an offset, and then runs a thorough pass. */
@@ -168,7 +176,11 @@ final class LedPartition {
         partition.segments().list(),
         changes::hasUnlistedFile,
         new SegmentFacts.Store(
-            partition.restoring() != null, uploads.unmarkedEnd(), !uploads.problem().isEmpty()),
+            partition.restoring() != null,
+            backup.uploads.unmarkedEnd(),
+            backup.isBehind(),
+            backup::ageMs,
+            partition.segments().lostObjects()::contains),
         new SegmentFacts.Broker(
             broker.wallMillis(),
             broker::agingMillis,
@@ -210,7 +222,7 @@ final class LedPartition {
       setState(state.afterPass());
     }
     advance();
-    uploads.advance();
+    backup.advance();
   }
 
   /** One partition that fails holds up no other. */
@@ -244,8 +256,11 @@ final class LedPartition {
   }
 
   private void answerRequest(CompactPartitionResponse.Builder result) {
+    GroupView view = partition.view();
     long compactedBefore =
-        Math.max(partition.segments().list().compactedBefore(), changes.view().logStartOffset());
+        Math.max(
+            partition.segments().list().compactedBefore(),
+            view == null ? 0 : view.logStartOffset());
     requests.answer(
         result.setHighWatermark(state.servedEnd()).setCompactedBefore(compactedBefore).build());
     setState(state.afterAnswer());

@@ -68,13 +68,19 @@ final class SegmentBuilds {
   /** Makes a segment of a range of the log. */
   CompletableFuture<Segment> roll(
       Partition partition, String name, Range range, boolean indexesKeys) {
-    NewFile file = new NewFile(partition, name, "roll", indexesKeys);
+    NewFile file =
+        new NewFile(partition, name, "roll", indexesKeys || work.isTiered(partition.raftGroupId()));
     return file.keep(new Roll(partition, range, file, indexesKeys).run(name));
   }
 
   /** Makes the leader's segment from the own log. It fails if the result differs. */
   CompletableFuture<Segment> rollLike(Partition partition, Segment wanted) {
-    NewFile file = new NewFile(partition, wanted.getName(), "roll", wanted.hasKeys());
+    NewFile file =
+        new NewFile(
+            partition,
+            wanted.getName(),
+            "roll",
+            wanted.hasKeys() || work.isTiered(partition.raftGroupId()));
     Range range =
         new Range(wanted.getFirstOffset(), wanted.getEndOffset(), Long.MAX_VALUE, Long.MAX_VALUE);
     return file.keep(
@@ -273,7 +279,11 @@ final class SegmentBuilds {
   CompletableFuture<Segment> copy(
       Partition partition, Segment segment, int brokerId, boolean isListed) {
     NewFile file =
-        new NewFile(partition, segment.getName(), "copy", segment.hasKeys() && !isListed);
+        new NewFile(
+            partition,
+            segment.getName(),
+            "copy",
+            (segment.hasKeys() || work.isTiered(partition.raftGroupId())) && !isListed);
     CRC32C crc = new CRC32C();
     var request =
         ReadSegmentRequest.newBuilder()

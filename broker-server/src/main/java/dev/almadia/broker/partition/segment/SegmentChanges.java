@@ -6,6 +6,9 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Lineage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.Async;
@@ -39,7 +42,10 @@ final class SegmentChanges {
   private final SegmentWork work;
   private final Partition partition;
   private final long term;
-  private final Uploads uploads;
+  private final PartitionBackup backup;
+
+  /** Drawn when it is first needed. */
+  private int epoch = Lineage.NONE;
 
   /** During a move: the replicas that have all files of the list with holdersVersion. */
   private final Set<Integer> holders = new TreeSet<>();
@@ -47,8 +53,8 @@ final class SegmentChanges {
   private long holdersVersion;
   private boolean isAsking;
 
-  SegmentChanges(SegmentWork work, Partition partition, long term, Uploads uploads) {
-    this.uploads = uploads;
+  SegmentChanges(SegmentWork work, Partition partition, long term, PartitionBackup backup) {
+    this.backup = backup;
     this.work = work;
     this.partition = partition;
     this.term = term;
@@ -75,9 +81,34 @@ final class SegmentChanges {
         StoreException.Reason.NOT_FOUND, "the leader or the list has changed");
   }
 
-  /** The name for the next change's segment. */
-  String newName() {
-    return partition.segments().list().newName(term, work.broker.random(Integer.MAX_VALUE));
+  /** This leader's epoch, if the cluster has epochs. */
+  int epoch() {
+    if (epoch == Lineage.NONE && Features.isUsed(Feature.LINEAGE, work.broker.image())) {
+      epoch = 1 + work.broker.random(Integer.MAX_VALUE);
+    }
+    return epoch;
+  }
+
+  /**
+   * The name for the next change's segment. One that is uploaded before it is listed gets no epoch:
+   * if its change failed, the epoch would make it look foreign.
+   */
+  String newName(long firstOffset) {
+    SegmentList list = partition.segments().list();
+    return list.newName(
+        term,
+        work.broker.random(Integer.MAX_VALUE),
+        list.isUploaded(firstOffset) ? Lineage.NONE : epoch());
+  }
+
+  /** Commits a change that marks segments as uploaded. */
+  CompletableFuture<Ok> mark(long endOffset) {
+    return new Change(stamped(backup.uploads.mark(endOffset)).build(), false, false, () -> true)
+        .run();
+  }
+
+  private SegmentChange.Builder stamped(SegmentChange.Builder change) {
+    return change.setVersion(partition.segments().list().version()).setEpoch(epoch());
   }
 
   /**
@@ -90,7 +121,7 @@ final class SegmentChanges {
   CompletableFuture<Ok> commit(
       SegmentChange.Builder change, boolean isRolled, BooleanSupplier isWanted) {
     SegmentList list = partition.segments().list();
-    change.setVersion(list.version());
+    stamped(change);
     if (isRolled
         || !change.hasSegment()
         || !list.isUploaded(change.getSegment().getFirstOffset())) {
@@ -103,8 +134,8 @@ final class SegmentChanges {
             .shelf()
             .holds(list.segments().get(list.numberOf(change.getSegment().getFirstOffset())));
     change.getSegmentBuilder().setUploaded(true);
-    return uploads
-        .store(change.getSegment())
+    return backup
+        .upload(change.getSegment())
         .thenCompose(ok -> new Change(change.build(), false, isLocal, isWanted).run());
   }
 

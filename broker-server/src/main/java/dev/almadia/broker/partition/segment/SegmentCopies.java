@@ -6,9 +6,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.segment.SegmentList;
-import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.log.LocalSegments;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.SegmentShelf;
@@ -17,11 +17,15 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.CheckSegmentsRequest;
 import dev.almadia.internal.v1.CheckSegmentsResponse;
+import dev.almadia.internal.v1.ConfirmObjectRequest;
+import dev.almadia.internal.v1.ConfirmObjectResponse;
 import dev.almadia.internal.v1.PrepareSegmentRequest;
 import dev.almadia.internal.v1.PrepareSegmentRequestOrBuilder;
 import dev.almadia.internal.v1.PrepareSegmentResponse;
 import dev.almadia.internal.v1.ReadSegmentRequest;
 import dev.almadia.internal.v1.ReadSegmentResponse;
+import dev.almadia.internal.v1.RepairObjectRequest;
+import dev.almadia.internal.v1.RepairObjectResponse;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
@@ -59,6 +63,8 @@ public final class SegmentCopies {
   private final BrokerContext broker;
   private final LocalSegments local;
   private final SegmentBuilds builds;
+  private final Evictions evictions;
+  private final ObjectRepairs objectRepairs;
   private final SegmentWork.Turns preparations;
   private final SegmentWork.Turns repairs;
 
@@ -81,6 +87,8 @@ public final class SegmentCopies {
     this.broker = work.broker;
     this.local = work.partitions.segments();
     this.builds = builds;
+    this.evictions = new Evictions(work);
+    this.objectRepairs = new ObjectRepairs(work);
     this.preparations = work.new Turns(JOBS_AT_ONCE);
     this.repairs = work.new Turns(JOBS_AT_ONCE);
     Metric.SEGMENTS_MISSING.read(broker.meters(), this, copies -> copies.missingCount);
@@ -207,8 +215,18 @@ public final class SegmentCopies {
         });
   }
 
-  /** Serves CheckSegments. */
-  public CompletableFuture<CheckSegmentsResponse> check(CheckSegmentsRequest request) {
+  /** Serves ConfirmObject. */
+  public CompletableFuture<ConfirmObjectResponse> confirmObject(ConfirmObjectRequest request) {
+    return work.start(() -> evictions.confirm(request));
+  }
+
+  /** Serves RepairObject. */
+  public CompletableFuture<RepairObjectResponse> repairObject(RepairObjectRequest request) {
+    return work.start(() -> CompletableFuture.completedFuture(objectRepairs.take(request)));
+  }
+
+  /** Checks a replica's files, and on request its objects. */
+  CompletableFuture<CheckSegmentsResponse> check(CheckSegmentsRequest request) {
     Partition partition = work.partitions.get(request.getGroupId());
     SegmentList list = partition.segments().list();
     List<Segment> segments = request.hasSegment() ? List.of(request.getSegment()) : list.segments();
@@ -258,7 +276,9 @@ public final class SegmentCopies {
                     .build());
   }
 
-  /** Looks at all files once. Called about every second. Returns the partitions that lack some. */
+  /**
+   * Looks at all files once. Called about every second. Returns the partitions that have work left.
+   */
   List<Long> turn(List<Partition> listing) {
     List<Long> incomplete = new ArrayList<>();
     preparing.values().removeIf(job -> job.isHeld.isDone());
@@ -267,8 +287,8 @@ public final class SegmentCopies {
     for (Partition partition : listing) {
       int own = partition.segments().shelf().missing(partition.segments().list()).size();
       missing += own;
-      evict(partition);
-      if (own > 0) {
+      boolean isEvicting = evictions.evictOld(partition);
+      if (objectRepairs.turn(partition) || isEvicting || own > 0) {
         incomplete.add(partition.raftGroupId());
       }
       if (own > 0
@@ -278,50 +298,23 @@ public final class SegmentCopies {
       }
     }
     missingCount = missing;
+    objectRepairs.forgetClosed();
     List.copyOf(local.raftGroups()).forEach(this::sweep);
     return incomplete;
   }
 
-  /**
-   * Deletes files that the object store has too. A broker that has never reached the store keeps
-   * them.
-   */
-  private void evict(Partition partition) {
-    SegmentList list = partition.segments().list();
-    MetadataImage.PartitionOfTopic placed = broker.image().partitionOf(partition.raftGroupId());
-    if (placed == null || list.uploadedCount() == 0 || !work.bucket.checkMarker()) {
-      return;
-    }
-    SegmentShelf shelf = partition.segments().shelf();
-    boolean isDiskLow =
-        work.room(false)
-            < Math.max(2 * work.limits.bytes(), work.allowance.reserveBytes().getAsLong());
-    try {
-      for (Segment segment :
-          TieringRules.evicted(
-              placed.topic().config(), shelf.uploaded(list), broker.wallMillis(), isDiskLow)) {
-        // In this order, a read that loses its file does not take that for damage.
-        shelf.remove(segment.getName());
-        local.files().delete(partition.raftGroupId(), segment.getName());
-      }
-    } catch (StoreException e) {
-      LOG.warn(
-          "an uploaded segment of Raft group {} stays on the disk until the next start: {}",
-          partition.raftGroupId(),
-          e.getMessage());
-    }
-  }
-
   private void sweep(long raftGroupId) {
     SegmentShelf shelf = local.shelf(raftGroupId);
-    MetadataImage image = broker.image();
-    MetadataImage.PartitionOfTopic known = image.partitionOf(raftGroupId);
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
     // The next life of a replica on this broker can use the files of the last one.
-    boolean hasLeft =
-        !work.partitions.isOpen(raftGroupId)
-            && (known == null
-                ? image.isDeleted(raftGroupId)
-                : !known.partition().touches(broker.brokerId()));
+    boolean hasLeft = work.hasLeft(raftGroupId);
+    if (hasLeft
+        && known != null
+        && TopicTiering.wasEverOn(known.topic().config())
+        && !shelf.names().isEmpty()) {
+      evictions.evictLeft(raftGroupId);
+      return;
+    }
     try {
       for (String name :
           hasLeft ? shelf.names() : work.partitions.get(raftGroupId).segments().garbage()) {

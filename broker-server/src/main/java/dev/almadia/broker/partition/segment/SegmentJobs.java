@@ -11,6 +11,10 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderDuties;
 import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.internal.v1.CheckSegmentsRequest;
+import dev.almadia.internal.v1.CheckSegmentsResponse;
+import dev.almadia.internal.v1.DiscardObjectsRequest;
+import dev.almadia.internal.v1.DiscardObjectsResponse;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.CompactPartitionResponse;
@@ -32,6 +36,7 @@ public final class SegmentJobs implements AutoCloseable {
   final SegmentWork work;
   final SegmentBuilds builds;
   final GroupHolds holds;
+  final ObjectScrub scrub;
 
   /** For the leaders' rolls, key indexes and merges. */
   final SegmentWork.Turns writes;
@@ -47,6 +52,7 @@ public final class SegmentJobs implements AutoCloseable {
   // The most that a partition of this turn is late.
   private long turnLateMs;
   private long turnUploadLateMs;
+  private long turnBackupAgeMs;
 
   private long turnNanos;
   private double journalLoad;
@@ -54,11 +60,13 @@ public final class SegmentJobs implements AutoCloseable {
   // Written by the thread of the segments, read by a scrape.
   private volatile long lateMs;
   private volatile long uploadLateMs;
+  private volatile long backupAgeMs;
 
   public SegmentJobs(SegmentWork work, GroupHolds holds) {
     this.work = work;
     this.broker = work.broker;
     this.holds = holds;
+    this.scrub = new ObjectScrub(work);
     this.duties = new LeaderDuties<>(broker, work.thread, new Owner());
     this.builds = new SegmentBuilds(work);
     this.copies = new SegmentCopies(work, builds);
@@ -66,6 +74,7 @@ public final class SegmentJobs implements AutoCloseable {
     this.passes = work.new Turns(1);
     Metric.COMPACTION_LATE_TIME.read(broker.meters(), this, jobs -> jobs.lateMs / 1e3);
     Metric.UPLOAD_LATE_TIME.read(broker.meters(), this, jobs -> jobs.uploadLateMs / 1e3);
+    Metric.BACKUP_AGE.read(broker.meters(), this, jobs -> jobs.backupAgeMs / 1e3);
     for (Metric counted :
         List.of(Metric.SEGMENT_FAILURES, Metric.COMPACTION_PASSES, Metric.COMPACTION_RECORDS)) {
       var unused = counted.counter(broker.meters());
@@ -95,6 +104,32 @@ public final class SegmentJobs implements AutoCloseable {
           return duty == null
               ? Async.refused(LeaderReads.noLeader(broker, view.groupId()))
               : duty.led.compact(work.partitions.get(view.groupId()).stableEnd(view));
+        });
+  }
+
+  /** Serves CheckSegments. When objects are read, a leader also checks and repairs its manifest. */
+  public CompletableFuture<CheckSegmentsResponse> check(CheckSegmentsRequest request) {
+    return work.start(
+        () -> {
+          Duty duty = request.getReadsObjects() ? duties.find(request.getGroupId()) : null;
+          return copies
+              .check(request)
+              .thenCompose(
+                  response ->
+                      duty == null
+                          ? CompletableFuture.completedFuture(response)
+                          : duty.led.backup.verify().thenApply(ok -> response));
+        });
+  }
+
+  /** Serves DiscardObjects. */
+  public CompletableFuture<DiscardObjectsResponse> discard(DiscardObjectsRequest request) {
+    return work.start(
+        () -> {
+          Duty duty = duties.find(request.getGroupId());
+          return duty == null
+              ? Async.refused(LeaderReads.noLeader(broker, request.getGroupId()))
+              : duty.led.backup.discard();
         });
   }
 
@@ -137,7 +172,8 @@ public final class SegmentJobs implements AutoCloseable {
     @Override
     public boolean beginTurn() {
       turnLateMs = 0;
-      turnUploadLateMs = 0;
+      turnBackupAgeMs = work.bucket.catalogReport().getBackupAgeMs();
+      turnUploadLateMs = Math.max(0, turnBackupAgeMs - work.bucket.config().manifestMs());
       return Features.isUsed(Feature.SEGMENTS, broker.image());
     }
 
@@ -145,6 +181,7 @@ public final class SegmentJobs implements AutoCloseable {
     public void endTurn(List<GroupView> visited) {
       lateMs = turnLateMs;
       uploadLateMs = turnUploadLateMs;
+      backupAgeMs = turnBackupAgeMs;
       List<Partition> listing = new ArrayList<>();
       Map<Long, Long> logged = new HashMap<>();
       for (GroupView view : visited) {
@@ -175,6 +212,7 @@ public final class SegmentJobs implements AutoCloseable {
         SegmentReport progress = led.turn(view, placed);
         turnLateMs = Math.max(turnLateMs, progress.getLateMs());
         turnUploadLateMs = Math.max(turnUploadLateMs, progress.getUploadLateMs());
+        turnBackupAgeMs = Math.max(turnBackupAgeMs, progress.getBackupAgeMs());
       }
     }
 

@@ -4,6 +4,8 @@ package dev.almadia.broker.partition.segment;
 import com.google.common.base.Throwables;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.tier.Bucket;
@@ -11,6 +13,7 @@ import dev.almadia.broker.partition.tier.NotLoaded;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.raft.store.StoreException;
@@ -59,12 +62,14 @@ public final class SegmentWork implements Executor {
   final LocalPartitions partitions;
   final SegmentLimits limits;
   final Bucket bucket;
+  final SegmentObjects objects;
   final Allowance allowance;
   final Pace steps;
   final Pace copies;
   final ScheduledExecutorService thread;
   private final Pace yielding;
   private final Forwarder forwarder;
+  private final Router router;
   private boolean isYielding;
 
   public SegmentWork(
@@ -74,9 +79,11 @@ public final class SegmentWork implements Executor {
       Allowance allowance) {
     this.broker = leaders.broker();
     this.forwarder = leaders.forwarder();
+    this.router = leaders.router();
     this.partitions = partitions;
     this.limits = partitions.segments().limits();
     this.bucket = partitions.segments().bucket();
+    this.objects = new SegmentObjects(this, bucket);
     this.thread = thread;
     this.allowance = allowance;
     this.steps =
@@ -184,8 +191,30 @@ public final class SegmentWork implements Executor {
             broker.deadlineAfter(waitMs)));
   }
 
+  /** The broker that leads a Raft group, as far as known here; 0 for none. */
+  int leaderOf(long raftGroupId) {
+    return router.leaderOf(raftGroupId).brokerId();
+  }
+
+  /** Whether this broker has no replica of a Raft group, and is to get none. */
+  boolean hasLeft(long raftGroupId) {
+    MetadataImage image = broker.image();
+    MetadataImage.PartitionOfTopic known = image.partitionOf(raftGroupId);
+    return !partitions.isOpen(raftGroupId)
+        && (known == null
+            ? image.isDeleted(raftGroupId)
+            : !known.partition().touches(broker.brokerId()));
+  }
+
+  /** Whether a partition uploads its segments now. */
+  boolean isTiered(long raftGroupId) {
+    MetadataImage.PartitionOfTopic placed = broker.image().partitionOf(raftGroupId);
+    return placed != null && TopicTiering.isOn(placed.topic().config());
+  }
+
   /**
-   * The bytes that a new file may take. Compaction frees space, so it may use half of the reserve.
+   * The bytes that a new file may take. Compaction and tiering free space, so they may use half of
+   * the reserve.
    */
   long room(boolean freesSpace) {
     long reserveBytes = allowance.reserveBytes().getAsLong();

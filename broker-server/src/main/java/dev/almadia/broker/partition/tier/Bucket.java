@@ -11,6 +11,7 @@ import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.internal.v1.CatalogReport;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStoreException;
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -29,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * The broker's object store. Any thread; nothing blocks.
  *
  * <p>A store counts only if it has the cluster's marker. In a wrong bucket, uploads would be lost
- * and all objects would look deleted.
+ * and all objects would look deleted. A store can be unmounted or swapped at any time. So a request
+ * looks for the marker before and after its calls; a read does so only if its object is missing.
  *
  * <p>A future fails with OBJECT_STORE_UNAVAILABLE, or with a {@link StoreException} whose reason is
  * CORRUPT if an object is missing or damaged.
@@ -43,10 +46,14 @@ public final class Bucket {
   private final ObjectRequests requests;
   private final ObjectStoreConfig config;
   private final Counter failures;
+  private final References references;
   private final AtomicBoolean isSearching = new AtomicBoolean();
+  private final AtomicInteger markerLosses = new AtomicInteger();
 
   // Written by the threads of the requests.
   private volatile boolean hasMarker;
+  private volatile boolean lacksMarker;
+  private volatile CatalogReport catalogReport = CatalogReport.getDefaultInstance();
   private volatile String problem = "";
   private volatile long loggedNanos;
   private volatile long searchedNanos;
@@ -55,6 +62,7 @@ public final class Bucket {
     this.broker = broker;
     this.requests = requests;
     this.config = config;
+    this.references = new References(broker, config);
     this.failures = Metric.OBJECT_FAILURES.counter(broker.meters());
     this.loggedNanos = broker.nanoTime() - LOG_PAUSE_NANOS;
     this.searchedNanos = broker.nanoTime() - SEARCH_PAUSE_NANOS;
@@ -66,6 +74,23 @@ public final class Bucket {
 
   public ObjectKeys keys() {
     return new ObjectKeys(broker.image().clusterId());
+  }
+
+  public References references() {
+    return references;
+  }
+
+  /** How often the marker has gone. A store that has it again may have lost other objects. */
+  public int markerLosses() {
+    return markerLosses.get();
+  }
+
+  public CatalogReport catalogReport() {
+    return catalogReport;
+  }
+
+  public void setCatalogReport(CatalogReport report) {
+    catalogReport = report;
   }
 
   /** Why the last request has failed; empty if it has not. */
@@ -96,13 +121,17 @@ public final class Bucket {
     return callUnchecked(
         lane,
         store -> {
-          if (!hasMarker) {
+          if (!hasMarker || lane != Lane.READS) {
             demandMarker(store);
           }
           try {
-            return request.apply(store);
+            T result = request.apply(store);
+            if (lane != Lane.READS) {
+              demandMarker(store);
+            }
+            return result;
           } catch (ObjectStoreException e) {
-            if (e.reason() == ObjectStoreException.Reason.NOT_FOUND) {
+            if (e.reason() != ObjectStoreException.Reason.UNAVAILABLE) {
               demandMarker(store);
             }
             throw e;
@@ -129,7 +158,7 @@ public final class Bucket {
               if (thrown != null) {
                 throw translated(Statuses.unwrap(thrown));
               }
-              problem = "";
+              problem = lacksMarker ? problem : "";
               return result;
             });
   }
@@ -171,20 +200,31 @@ public final class Bucket {
   }
 
   private Ok demandMarker(ObjectStore store) {
-    hasMarker = has(store, keys().marker());
-    if (!hasMarker) {
+    boolean isThere = StoreMarker.isIn(store, keys());
+    if (!isThere && !lacksMarker) {
+      markerLosses.incrementAndGet();
+    }
+    hasMarker = isThere;
+    lacksMarker = !isThere;
+    if (!isThere) {
       throw ObjectStoreException.unavailable(
           "it lacks this cluster's "
               + keys().marker()
-              + "; all brokers need the same object-store");
+              + ", so it is unmounted, emptied or another one;"
+              + " all brokers need the same object-store. If the right store has lost its content: almadia store mark");
     }
     return Ok.OK;
   }
 
   /** Whether an object exists. */
   public static boolean has(ObjectStore store, String key) {
+    return has(store, key, 0);
+  }
+
+  /** Whether an object has a byte at this position. */
+  public static boolean has(ObjectStore store, String key, long position) {
     try {
-      return store.get(key, 0, 1).length == 1;
+      return store.get(key, position, 1).length == 1;
     } catch (ObjectStoreException e) {
       if (e.reason() == ObjectStoreException.Reason.UNAVAILABLE) {
         throw e;

@@ -14,7 +14,13 @@ public interface ObjectRequests {
   enum Lane {
     READS(32),
     UPLOADS(4),
-    /** Manifests, catalogs, listings and deletions. */
+    /** The copies of a restore. */
+    COPIES(4),
+    /** Reads of whole objects before their files are deleted, and for checks. */
+    CHECKS(4),
+    /** Deletions. */
+    SWEEPS(2),
+    /** Manifests, catalogs and listings. */
     UPKEEP(8);
 
     private final int threads;

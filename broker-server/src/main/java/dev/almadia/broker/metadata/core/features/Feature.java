@@ -55,7 +55,9 @@ public enum Feature {
   /** Queue groups, their entries, and accepts in transactions. */
   QUEUES("queues", 2),
   /** A move that was planned just before its operation was cancelled does not begin. */
-  MOVE_PRECONDITIONS("move-preconditions", 2);
+  MOVE_PRECONDITIONS("move-preconditions", 2),
+  /** Lists and catalogs record their epochs, which proves whose an object is. */
+  LINEAGE("lineage", 3);
 
   private final String apiName;
   private final int level;

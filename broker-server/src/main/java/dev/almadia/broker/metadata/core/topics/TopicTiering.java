@@ -8,12 +8,14 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.v1.PartitionSource;
 import dev.almadia.v1.RestoreSource;
 import dev.almadia.v1.Tiering;
 import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.TopicConfigOrBuilder;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A topic's settings of tiering. A topic that never had any stores none, so brokers of feature
@@ -52,6 +54,22 @@ public final class TopicTiering {
   static TopicConfig ofNewTopic(TopicConfig requested) {
     TopicConfig.Builder config = requested.toBuilder().clearRestoredFrom();
     return (isOn(config) ? config : config.clearTiering()).build();
+  }
+
+  /** A partition of some cluster, from which another was restored. */
+  public record Source(String clusterId, long raftGroupId) {}
+
+  /** Where a partition was restored from; null if it was not. */
+  public static @Nullable Source sourceOf(TopicConfig config, int partition) {
+    RestoreSource from = config.getRestoredFrom();
+    for (PartitionSource one : from.getPartitionsList()) {
+      if (one.getPartition() == partition) {
+        return new Source(one.getClusterId(), one.getGroupId());
+      }
+    }
+    return partition < from.getGroupIdsCount()
+        ? new Source(from.getClusterId(), from.getGroupIds(partition))
+        : null;
   }
 
   /** Makes the command that creates a topic restore it. */

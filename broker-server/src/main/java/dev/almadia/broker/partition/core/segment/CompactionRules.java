@@ -11,6 +11,7 @@ import dev.almadia.internal.v1.Segment;
 import dev.almadia.v1.TopicConfig;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,8 +141,8 @@ public record CompactionRules(
    * Compacted neighbours that should become one segment; empty if there are none. No segment is
    * most of a merge, so a record is written again only when its segment doubles.
    */
-  public List<Segment> merge(SegmentList list) {
-    return merge(list, list.numberOf(list.compactedBefore()), limits, Long.MAX_VALUE);
+  public List<Segment> merge(SegmentList list, Predicate<Segment> isLost) {
+    return merge(list, list.numberOf(list.compactedBefore()), limits, Long.MAX_VALUE, isLost);
   }
 
   /**
@@ -150,7 +151,7 @@ public record CompactionRules(
    * @param spanMs a merged segment has the appends of at most this time
    */
   public static List<Segment> merge(
-      SegmentList list, int clean, SegmentLimits limits, long spanMs) {
+      SegmentList list, int clean, SegmentLimits limits, long spanMs, Predicate<Segment> isLost) {
     for (int from = 0; from + MERGED_MIN <= clean; from++) {
       long bytes = 0;
       long records = 0;
@@ -161,6 +162,7 @@ public record CompactionRules(
         records += segment.getRecords();
         largest = Math.max(largest, segment.getBytes());
         if (limits.isFull(bytes, records)
+            || isLost.test(segment)
             || segment.getLastAppendMs() - list.segments().get(from).getFirstAppendMs() > spanMs) {
           break;
         }

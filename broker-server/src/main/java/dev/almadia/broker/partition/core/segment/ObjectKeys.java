@@ -1,24 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.segment;
 
+import com.google.protobuf.Message;
+import dev.almadia.broker.core.Lineage;
+import dev.almadia.internal.v1.Catalog;
 import dev.almadia.internal.v1.Segment;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
 
 /**
  * The keys of a cluster's objects. No key is ever written with two contents.
  *
  * <pre>
  * CLUSTER/marker
- * CLUSTER/catalog/TERM-NUMBER.catalog
- * CLUSTER/GROUP/TERM-VERSION-RANDOM.segment
- * CLUSTER/GROUP/manifests/VERSION-START-TERM.manifest
+ * CLUSTER/catalog/TERM-NUMBER-EPOCH-CRC.catalog
+ * CLUSTER/GROUP/TERM-VERSION-RANDOM-EPOCH.segment
+ * CLUSTER/GROUP/manifests/VERSION-START-EPOCH-CATALOG_EPOCH-CRC-TERM.manifest
  * </pre>
+ *
+ * <p>Below feature level 3, names have no epochs. Those of version 0.3.0 have no CRC either.
  */
 public record ObjectKeys(String clusterId) {
   public static final String SEGMENT = ".segment";
+  public static final String MANIFEST = ".manifest";
 
+  /** Follows the key of the marker, a manifest or a catalog in that of its second copy. */
+  public static final String COPY = ".copy";
+
+  /** Follows the key of a manifest or catalog in that of a note, which says that it is foreign. */
+  public static final String NOTE = ".foreign";
+
+  private static final Pattern CLUSTER_ID = Pattern.compile("[\\w-]{1,64}");
   private static final Pattern NUMBERED =
       Pattern.compile("\\d{1,18}(-\\d{1,18})+\\.(manifest|catalog)");
 
@@ -42,8 +56,16 @@ public record ObjectKeys(String clusterId) {
     return top() + "catalog/";
   }
 
-  public String catalog(long metadataTerm, long number) {
-    return catalogs() + metadataTerm + "-" + number + ".catalog";
+  public String catalog(long metadataTerm, long number, int epoch, Catalog catalog) {
+    String ofEpoch = epoch == Lineage.NONE ? "" : epoch + "-";
+    return catalogs() + metadataTerm + "-" + number + "-" + ofEpoch + crcOf(catalog) + ".catalog";
+  }
+
+  /** Two histories can reach the same numbers. With this, neither overwrites the other. */
+  private static String crcOf(Message content) {
+    CRC32C crc = new CRC32C();
+    crc.update(content.toByteArray());
+    return Long.toString(crc.getValue());
   }
 
   public String folder(long raftGroupId) {
@@ -55,13 +77,17 @@ public record ObjectKeys(String clusterId) {
   }
 
   /** A trim changes a list and not its version, so the name has the start too. */
-  public static String manifestName(SegmentList list) {
+  public static String manifestName(SegmentList list, int catalogEpoch) {
+    int epoch = list.lineage().last();
     return list.version()
         + "-"
         + list.state().getStartOffset()
         + "-"
+        + (epoch == Lineage.NONE ? "" : epoch + "-" + catalogEpoch + "-")
+        + crcOf(list.state())
+        + "-"
         + list.state().getTerm()
-        + ".manifest";
+        + MANIFEST;
   }
 
   /** The key of a segment in its partition's folder. */
@@ -72,6 +98,15 @@ public record ObjectKeys(String clusterId) {
   /** Where an uploaded segment is read: at its source, until a restore has copied it. */
   public String objectOf(long raftGroupId, Segment segment) {
     return segment.getSource().isEmpty() ? segment(raftGroupId, segment) : segment.getSource();
+  }
+
+  public static boolean isClusterId(String name) {
+    return CLUSTER_ID.matcher(name).matches();
+  }
+
+  /** The folder of a key, with its slash. */
+  public static String folderOf(String key) {
+    return key.substring(0, key.lastIndexOf('/') + 1);
   }
 
   /** Whether a name is that of a manifest or a catalog. */

@@ -4,9 +4,12 @@ package dev.almadia.broker.partition.core.segment;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
+import dev.almadia.internal.v1.Segment;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +31,17 @@ public record SegmentFacts(
    *
    * @param isRestoring whether the list still lacks segments of its backup
    * @param unmarkedEnd the end of the uploads that the list does not show yet; 0 for none
-   * @param isFailing whether a request for this partition has failed and not succeeded since
+   * @param isBehind whether an upload waits, or a request for this partition has failed and not
+   *     succeeded since
+   * @param ageMs for how long a batch of the log has waited for the backup
+   * @param isLost whether a segment's object is known to be missing or damaged
    */
-  public record Store(boolean isRestoring, long unmarkedEnd, boolean isFailing) {}
+  public record Store(
+      boolean isRestoring,
+      long unmarkedEnd,
+      boolean isBehind,
+      ToLongFunction<LoggedBatch> ageMs,
+      Predicate<Segment> isLost) {}
 
   /**
    * The leader's broker.

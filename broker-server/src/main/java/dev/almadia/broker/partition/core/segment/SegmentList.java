@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.segment;
 
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.internal.v1.CompactionState;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
@@ -146,9 +147,13 @@ public final class SegmentList {
         && state.getSegments(number).getName().equals(segment.getName());
   }
 
-  /** The name of a new segment. It begins with the stamp: the term and this version. */
-  public String newName(long term, int random) {
-    return stamp(term) + Integer.toHexString(random);
+  /** The name of a new segment. It has the {@link Stamp} of this version. */
+  public String newName(long term, int random, int epoch) {
+    return stamp(term) + Integer.toHexString(random) + (epoch == Lineage.NONE ? "" : "-" + epoch);
+  }
+
+  public Lineage lineage() {
+    return new Lineage(state.getLineage());
   }
 
   /** How the names for the next change of this term begin. */
@@ -160,6 +165,9 @@ public final class SegmentList {
   SegmentList with(SegmentChange change, EntryId entry) {
     SegmentListState.Builder next =
         state.toBuilder().setVersion(version() + 1).setTerm(entry.term()).setIndex(entry.index());
+    if (change.getEpoch() != Lineage.NONE) {
+      next.setLineage(lineage().with(change.getEpoch(), version() + 1).state());
+    }
     if (change.hasSegment()) {
       Segment added = change.getSegment();
       next.clearSegments()

@@ -130,7 +130,7 @@ public final class SegmentPlanner {
     if (isRequestReady) {
       return new Plan(new Job.AnswerRequest(), serving(state));
     }
-    List<Segment> small = rules.merge(facts.list());
+    List<Segment> small = rules.merge(facts.list(), facts.store().isLost());
     return new Plan(small.isEmpty() ? new Job.Nothing() : new Job.Merge(small, true), state);
   }
 
@@ -219,12 +219,13 @@ public final class SegmentPlanner {
     }
     SegmentList list = facts.list();
     if (list.equals(state.unmerged())
-        || facts.store().isFailing()
+        || facts.store().isBehind()
         || facts.broker().roomBytes() < 2 * limits.bytes()) {
       return new Plan(new Job.Nothing(), state);
     }
     long spanMs = RetentionLimits.of(facts.topic().config()).timeMs() / SPANS_PER_RETENTION;
-    List<Segment> small = CompactionRules.merge(list, list.uploadedCount(), limits, spanMs);
+    List<Segment> small =
+        CompactionRules.merge(list, list.uploadedCount(), limits, spanMs, facts.store().isLost());
     return small.isEmpty()
         ? new Plan(new Job.Nothing(), state.with(next -> next.unmerged = list))
         : new Plan(new Job.Merge(small, false), state);
@@ -261,7 +262,9 @@ public final class SegmentPlanner {
     return TopicTiering.isOn(facts.topic().config());
   }
 
+  /** Only uploaded records can leave a disk, so a low one does not wait for tiering.lag. */
   private static boolean isUploadDue(SegmentFacts facts, LoggedBatch first) {
-    return TieringRules.isRollDue(facts.topic().config(), first, facts.broker().wallMs());
+    return facts.broker().roomBytes() < 0
+        || TieringRules.isRollDue(facts.topic().config(), facts.store().ageMs().applyAsLong(first));
   }
 }

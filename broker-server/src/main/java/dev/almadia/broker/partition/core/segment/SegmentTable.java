@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.segment;
 
-import com.google.common.primitives.Longs;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.internal.v1.SegmentListState;
@@ -147,11 +146,8 @@ public final class SegmentTable {
   }
 
   static boolean isOlder(String name, long term, long version) {
-    String[] parts = name.split("-", -1);
-    Long stampTerm = Longs.tryParse(parts[0]);
-    Long stampVersion = parts.length < 2 ? null : Longs.tryParse(parts[1]);
-    return stampTerm != null
-        && stampVersion != null
-        && (stampTerm < term || (stampTerm == term && stampVersion < version));
+    Stamp stamp = Stamp.of(name);
+    return stamp != null
+        && (stamp.term() < term || (stamp.term() == term && stamp.version() < version));
   }
 }

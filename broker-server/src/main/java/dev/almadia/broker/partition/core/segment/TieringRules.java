@@ -2,7 +2,6 @@
 package dev.almadia.broker.partition.core.segment;
 
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
-import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.internal.v1.Adoption;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
@@ -20,9 +19,64 @@ public final class TieringRules {
   private TieringRules() {}
 
   /** Whether the log is due for a roll because of its first batch's age. */
-  public static boolean isRollDue(TopicConfig config, LoggedBatch first, long nowMs) {
+  public static boolean isRollDue(TopicConfig config, long ageMs) {
     long lagMs = config.getTieringLagMs();
-    return nowMs - first.appendTimeMs() >= lagMs - Math.min(UPLOAD_MS, lagMs / 2);
+    return ageMs >= lagMs - Math.min(UPLOAD_MS, lagMs / 2);
+  }
+
+  /** Whether the list does not show a segment in its partition's folder. */
+  public static boolean isUnmarked(Segment segment) {
+    return !segment.getUploaded() || !segment.getSource().isEmpty();
+  }
+
+  /**
+   * The end of the next mark; 0 if there is nothing to mark. Uploads are marked before copies.
+   *
+   * @param stored the names of unmarked segments that are in the partition's folder
+   */
+  public static long markedEnd(SegmentList list, Set<String> stored) {
+    long prefixEnd = storedPrefixEnd(list, stored);
+    List<Segment> all = list.segments();
+    Segment upload = list.uploadedCount() < all.size() ? all.get(list.uploadedCount()) : null;
+    if (upload != null && stored.contains(upload.getName())) {
+      return Math.max(prefixEnd, upload.getEndOffset());
+    }
+    return prefixEnd > 0
+        ? prefixEnd
+        : all.stream()
+            .filter(segment -> !segment.getSource().isEmpty() && stored.contains(segment.getName()))
+            .mapToLong(Segment::getEndOffset)
+            .findFirst()
+            .orElse(0);
+  }
+
+  /**
+   * The change for {@link #markedEnd}. A mark by offset covers all earlier segments. So behind one
+   * that is not copied yet, a segment is marked by listing it again.
+   */
+  public static SegmentChange.Builder mark(SegmentList list, Set<String> stored, long endOffset) {
+    int number = list.numberOf(endOffset - 1);
+    return endOffset <= Math.max(storedPrefixEnd(list, stored), list.state().getStartOffset())
+        ? SegmentChange.newBuilder().setUploadedBefore(endOffset)
+        : SegmentChange.newBuilder()
+            .setSegment(list.segments().get(number).toBuilder().setUploaded(true).clearSource());
+  }
+
+  private static long storedPrefixEnd(SegmentList list, Set<String> stored) {
+    return list.segments().stream()
+        .filter(TieringRules::isUnmarked)
+        .takeWhile(segment -> stored.contains(segment.getName()))
+        .mapToLong(Segment::getEndOffset)
+        .max()
+        .orElse(0);
+  }
+
+  /** The size of the segments that are still read at the source of a restore. */
+  public static long copyBytes(SegmentList list) {
+    return list.segments().stream()
+        .filter(segment -> !segment.getSource().isEmpty())
+        .mapToLong(Segment::getBytes)
+        .sum();
   }
 
   /**
@@ -72,16 +126,6 @@ public final class TieringRules {
         .toList();
   }
 
-  /**
-   * Whether a manifest has changes that a leader's applied list lacks, so that another history has
-   * written it.
-   */
-  public static boolean isAhead(String manifestName, SegmentList own) {
-    long[] numbers = ObjectKeys.numbersOf(manifestName);
-    return numbers[0] > own.version()
-        || (numbers[0] == own.version() && numbers[numbers.length - 1] != own.state().getTerm());
-  }
-
   /** The end of what a manifest restores. */
   public static long restoredEnd(SegmentList manifest) {
     return manifest.uploadedCount() > 0
@@ -100,7 +144,7 @@ public final class TieringRules {
 
   /** The next step of a restore. Each segment gets a name with this list's stamp. */
   public static SegmentChange.Builder adoption(
-      SegmentList own, long term, Manifest manifest, int segmentsMax) {
+      SegmentList own, long term, int epoch, Manifest manifest, int segmentsMax) {
     SegmentList whole = manifest.list();
     int from =
         Math.min(whole.uploadedCount(), whole.numberOf(own.state().getRestore().getEndOffset()));
@@ -116,7 +160,7 @@ public final class TieringRules {
     for (Segment segment : whole.segments().subList(from, to)) {
       step.addSegments(
           segment.toBuilder()
-              .setName(own.newName(term, step.getSegmentsCount()))
+              .setName(own.newName(term, step.getSegmentsCount(), epoch))
               .setSource(manifest.keys().objectOf(manifest.raftGroupId(), segment)));
     }
     return SegmentChange.newBuilder()

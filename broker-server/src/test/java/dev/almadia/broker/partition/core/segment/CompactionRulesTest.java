@@ -208,10 +208,10 @@ class CompactionRulesTest {
       add(10, 0);
     }
     mark(70, 0);
-    assertThat(RULES.merge(list())).isEmpty();
+    assertThat(RULES.merge(list(), segment -> false)).isEmpty();
 
     mark(80, 0);
-    assertThat(RULES.merge(list())).isEqualTo(list().segments().subList(0, 8));
+    assertThat(RULES.merge(list(), segment -> false)).isEqualTo(list().segments().subList(0, 8));
   }
 
   @Test
@@ -233,7 +233,7 @@ class CompactionRulesTest {
       int count = random.nextInt(all.size() + 1);
       long spanMs = random.nextBoolean() ? NEVER : random.nextInt(2_000);
 
-      List<Segment> merged = CompactionRules.merge(list(), count, LIMITS, spanMs);
+      List<Segment> merged = CompactionRules.merge(list(), count, LIMITS, spanMs, segment -> false);
 
       assertThat(merged).as("seed %d", seed).isEqualTo(firstGoodRun(all.subList(0, count), spanMs));
       merges += merged.isEmpty() ? 0 : 1;

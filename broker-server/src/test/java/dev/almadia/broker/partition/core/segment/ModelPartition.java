@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.core.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
@@ -171,7 +172,12 @@ final class ModelPartition {
         new TopicImage("t", 1, 3, config.build(), Map.of(), List.of(), 1, 1, 0, "", List.of()),
         list,
         () -> hasUnlistedFile,
-        new SegmentFacts.Store(isRestoring, unmarkedEnd, isStoreFailing),
+        new SegmentFacts.Store(
+            isRestoring,
+            unmarkedEnd,
+            isStoreFailing,
+            batch -> nowMs - batch.appendTimeMs(),
+            segment -> false),
         new SegmentFacts.Broker(
             nowMs, ageMs -> nowMs, TimeUnit.MILLISECONDS.toNanos(nowMs), roomBytes, journalLoad),
         () ->
@@ -309,7 +315,7 @@ final class ModelPartition {
   private Segment.Builder segment(long first, long end, boolean hasKeys) {
     Segment.Builder segment =
         Segment.newBuilder()
-            .setName(list.newName(1, 0))
+            .setName(list.newName(1, 0, Lineage.NONE))
             .setFirstOffset(first)
             .setEndOffset(end)
             .setRecords((int) (end - first))

@@ -58,13 +58,4 @@ class TieringRulesTest {
     assertThat(TieringRules.evicted(config.setLocalRetentionBytes(199).build(), held, 0, false))
         .isEqualTo(held.subList(0, 2));
   }
-
-  @Test
-  void aManifestOfAnotherHistoryIsAhead() {
-    SegmentList own = list(2, 5);
-    assertThat(TieringRules.isAhead(ObjectKeys.manifestName(own), own)).isFalse();
-    assertThat(TieringRules.isAhead(ObjectKeys.manifestName(list(1, 4)), own)).isFalse();
-    assertThat(TieringRules.isAhead(ObjectKeys.manifestName(list(2, 6)), own)).isTrue();
-    assertThat(TieringRules.isAhead(ObjectKeys.manifestName(list(3, 5)), own)).isTrue();
-  }
 }

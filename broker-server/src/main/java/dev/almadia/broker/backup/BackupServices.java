@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.backup;
+
+import dev.almadia.broker.cluster.BackupCalls;
+import dev.almadia.broker.cluster.ControlParts;
+import dev.almadia.broker.coordinator.GroupCalls;
+import dev.almadia.broker.partition.read.PositionLookup;
+import dev.almadia.broker.partition.segment.SegmentJobs;
+import dev.almadia.v1.DiscardOtherHistoriesRequest;
+import dev.almadia.v1.DiscardOtherHistoriesResponse;
+import dev.almadia.v1.RestoreClusterRequest;
+import dev.almadia.v1.RestoreClusterResponse;
+import java.util.concurrent.CompletableFuture;
+
+/** Creates the parts of this package, and serves their calls. Any thread. */
+public final class BackupServices implements BackupCalls {
+  private final Catalogs catalogs;
+  private final ClusterRestore restore;
+  private final HistoryDiscard discard;
+
+  public BackupServices(
+      ControlParts parts, SegmentJobs segments, GroupCalls groups, PositionLookup positions) {
+    this.catalogs = new Catalogs(parts.context(), parts.partitions().segments().bucket(), groups);
+    this.restore = new ClusterRestore(parts, groups, positions);
+    this.discard = new HistoryDiscard(parts, segments, catalogs);
+  }
+
+  /** Begins to save catalogs, until the broker ends. */
+  public void start() {
+    catalogs.start();
+  }
+
+  @Override
+  public CompletableFuture<RestoreClusterResponse> restoreCluster(RestoreClusterRequest request) {
+    return restore.start(request);
+  }
+
+  @Override
+  public CompletableFuture<DiscardOtherHistoriesResponse> discardOtherHistories(
+      DiscardOtherHistoriesRequest request) {
+    return discard.start(request);
+  }
+}

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.backup;
+
+import com.google.common.collect.Lists;
+import com.google.common.primitives.Longs;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.broker.partition.tier.Bucket;
+import dev.almadia.broker.partition.tier.Document;
+import dev.almadia.broker.partition.tier.Documents;
+import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
+import dev.almadia.broker.partition.tier.References;
+import dev.almadia.broker.partition.tier.StoreMarker;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.internal.v1.Catalog;
+import dev.almadia.internal.v1.DiscardObjectsResponse;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.storage.objects.ObjectStore.Item;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/**
+ * The catalogs and the partitions' folders in the store, as one metadata leader sees them. It tells
+ * its own from those of other histories, and deletes what is provably unneeded. Any thread; nothing
+ * blocks.
+ */
+final class CatalogShelf {
+  private static final long BARRIER_MS = 10_000;
+
+  /**
+   * What a listing shows.
+   *
+   * @param own oldest first
+   * @param folders of partitions, by Raft group
+   * @param foreignFolders those of them for which this history has never had a tiered partition
+   */
+  record Found(
+      List<Document> own, List<Document> foreign, List<Long> folders, List<Long> foreignFolders) {
+    int foreignCount() {
+      return foreign.size() + foreignFolders.size();
+    }
+  }
+
+  private record Listing(List<Document> catalogs, List<Long> folders) {}
+
+  private final BrokerContext broker;
+  private final Bucket bucket;
+  private final ObjectKeys keys;
+  private final long term;
+
+  /** The catalogs without an epoch that are known to be of this history. */
+  private final Set<String> trusted = ConcurrentHashMap.newKeySet();
+
+  CatalogShelf(BrokerContext broker, Bucket bucket, long term) {
+    this.broker = broker;
+    this.bucket = bucket;
+    this.keys = bucket.keys();
+    this.term = term;
+  }
+
+  /** Notes a catalog that this leader writes. */
+  void trust(String key) {
+    trusted.add(key);
+  }
+
+  /** Lists the store, and repairs the marker. The metadata is newer than the listing afterwards. */
+  CompletableFuture<Found> inspect() {
+    return bucket
+        .call(
+            Lane.UPKEEP,
+            store -> {
+              StoreMarker.repair(store, keys);
+              return new Listing(
+                  Documents.list(store, keys.catalogs()),
+                  store.list(keys.top()).stream()
+                      .filter(item -> item.name().endsWith("/"))
+                      .map(item -> Longs.tryParse(item.name().replace("/", "")))
+                      .filter(Objects::nonNull)
+                      .toList());
+            })
+        .thenCompose(
+            listing ->
+                confirmLeadership()
+                    .thenCompose(ok -> bucket.call(Lane.UPKEEP, store -> sort(store, listing))));
+  }
+
+  /** A leader that was replaced would take its successor's objects for foreign ones. */
+  private CompletableFuture<Ok> confirmLeadership() {
+    return broker
+        .metadataBarrier(broker.deadlineAfter(BARRIER_MS))
+        .thenApply(
+            ok -> {
+              GroupView view = broker.raft().view(MetadataImage.METADATA_GROUP);
+              if (view == null || !view.leadsIn(term)) {
+                throw new BrokerException(
+                    LeaderReads.noLeader(broker, MetadataImage.METADATA_GROUP));
+              }
+              return ok;
+            });
+  }
+
+  private Found sort(ObjectStore store, Listing listing) {
+    MetadataImage image = broker.image();
+    List<Document> own = new ArrayList<>();
+    List<Document> foreign = new ArrayList<>();
+    boolean readsContent = true;
+    for (Document catalog : Lists.reverse(listing.catalogs())) {
+      boolean isForeign = catalog.isForeignTo(image.catalogs());
+      if (!isForeign && !catalog.parsed().hasEpoch() && !trusted.contains(catalog.key())) {
+        // Only this leader writes in this term. The catalogs before an own one are not read.
+        isForeign =
+            catalog.parsed().term() >= term
+                || (readsContent && namesOtherTopics(store, catalog, image));
+        if (isForeign) {
+          Documents.note(store, catalog);
+        }
+      }
+      readsContent &= isForeign;
+      (isForeign ? foreign : own).add(catalog);
+    }
+    List<Long> foreignFolders =
+        listing.folders().stream().filter(id -> !mayHaveObjects(id, image)).toList();
+    return new Found(Lists.reverse(own), foreign, listing.folders(), foreignFolders);
+  }
+
+  private static boolean namesOtherTopics(
+      ObjectStore store, Document document, MetadataImage image) {
+    Catalog catalog = Documents.read(store, document, Catalog.parser());
+    return catalog != null
+        && catalog.getTopicsList().stream()
+            .anyMatch(
+                topic -> {
+                  PartitionOfTopic placed = image.partitionOf(topic.getGroupIds(0));
+                  return placed == null
+                      ? !image.isDeleted(topic.getGroupIds(0))
+                      : !placed.topic().name().equals(topic.getTopic().getTopic());
+                });
+  }
+
+  private static boolean mayHaveObjects(long raftGroupId, MetadataImage image) {
+    PartitionOfTopic placed = image.partitionOf(raftGroupId);
+    return placed == null
+        ? image.isDeleted(raftGroupId)
+        : TopicTiering.wasEverOn(placed.topic().config());
+  }
+
+  /**
+   * Deletes the old catalogs, and the folders of the deleted topics that the newest one no longer
+   * names. Another history may need any of them.
+   *
+   * @param newest is intact in the store
+   */
+  CompletableFuture<Ok> sweep(Found found, Catalog newest) {
+    if (found.foreignCount() > 0) {
+      return CompletableFuture.completedFuture(Ok.OK);
+    }
+    long keepMs = bucket.config().keepDeletedMs();
+    long oldMs = broker.agingMillis(keepMs) - keepMs;
+    MetadataImage image = broker.image();
+    Set<Long> named =
+        newest.getTopicsList().stream()
+            .flatMap(topic -> topic.getGroupIdsList().stream())
+            .collect(Collectors.toSet());
+    List<Long> deleted =
+        found.folders().stream().filter(id -> image.isDeleted(id) && !named.contains(id)).toList();
+    List<Document> old =
+        found.own().subList(0, Math.max(0, found.own().size() - 1)).stream()
+            .filter(catalog -> catalog.writtenMs() <= oldMs)
+            .toList();
+    return old.isEmpty() && deleted.isEmpty()
+        ? CompletableFuture.completedFuture(Ok.OK)
+        : bucket.run(
+            Lane.SWEEPS,
+            store -> {
+              int unused = deleteFolders(store, deleted);
+              for (Document catalog : old) {
+                Documents.delete(store, catalog);
+                trusted.remove(catalog.key());
+              }
+            });
+  }
+
+  /** Deletes the catalogs and folders of other histories, as an operator has decided. */
+  CompletableFuture<DiscardObjectsResponse> discard() {
+    return inspect()
+        .thenCompose(
+            found ->
+                bucket.call(
+                    Lane.SWEEPS,
+                    store -> {
+                      int kept = deleteFolders(store, found.foreignFolders());
+                      for (Document catalog : found.foreign()) {
+                        Documents.delete(store, catalog);
+                        // The note may be newer than the listing.
+                        store.delete(catalog.key() + ObjectKeys.NOTE);
+                      }
+                      return DiscardObjectsResponse.newBuilder()
+                          .setDiscarded(found.foreignCount() - kept)
+                          .setKept(kept)
+                          .build();
+                    }));
+  }
+
+  /** Returns how many folders stay, because a restored partition reads there. */
+  private int deleteFolders(ObjectStore store, List<Long> raftGroupIds) {
+    if (raftGroupIds.isEmpty()) {
+      return 0;
+    }
+    References.Needed needed = bucket.references().read(store);
+    List<String> unneeded =
+        raftGroupIds.stream().map(keys::folder).filter(folder -> !needed.hasAnyIn(folder)).toList();
+    unneeded.forEach(folder -> deleteAll(store, folder));
+    return raftGroupIds.size() - unneeded.size();
+  }
+
+  private static void deleteAll(ObjectStore store, String folder) {
+    // Manifests go first, so that none names a deleted object.
+    List<Item> items = store.list(folder);
+    items.stream()
+        .filter(item -> item.name().endsWith("/"))
+        .forEach(inner -> deleteAll(store, folder + inner.name()));
+    items.stream()
+        .filter(item -> !item.name().endsWith("/"))
+        .forEach(item -> store.delete(folder + item.name()));
+  }
+}

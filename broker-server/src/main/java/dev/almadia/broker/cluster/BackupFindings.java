@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.cluster;
+
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.internal.v1.CatalogReport;
+import dev.almadia.internal.v1.SegmentReport;
+import dev.almadia.v1.Finding;
+import dev.almadia.v1.Severity;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** Gathers what a check of the cluster's health says about the object store. One thread. */
+final class BackupFindings {
+  private static final int NAMED_MAX = 20;
+  private static final long LATE_MS_MAX = TimeUnit.MINUTES.toMillis(10);
+  private static final String OTHER_HISTORY_HINT =
+      "restore what you need of them, then run 'almadia store discard-other-histories'; see: almadia explain OTHER_HISTORY";
+
+  private final List<Finding> findings = new ArrayList<>();
+  private final Set<Integer> withoutStore = new HashSet<>();
+  private final Map<String, Long> copyBytes = new TreeMap<>();
+  private final Set<String> waitingSweeps = new TreeSet<>();
+  private final Map<String, Integer> foreignObjects = new TreeMap<>();
+  private int lostCount;
+
+  static boolean isLate(SegmentReport leader) {
+    return leader.getUploadLateMs() > LATE_MS_MAX;
+  }
+
+  void addLeader(PartitionOfTopic partition, SegmentReport report) {
+    String topic = partition.topic().name();
+    if (report.getCopyBytes() > 0) {
+      copyBytes.merge(topic, report.getCopyBytes(), Long::sum);
+    }
+    if (report.getForeignObjects() > 0) {
+      foreignObjects.merge(topic, report.getForeignObjects(), Integer::sum);
+    }
+    if (report.getSweepWaits()) {
+      waitingSweeps.add(topic);
+    }
+  }
+
+  void addReplica(PartitionOfTopic partition, int broker, SegmentReport report) {
+    addFailure(broker, "topic '" + partition.topic().name() + "'", report.getStoreProblem());
+    if (!report.getObjectProblem().isEmpty() && lostCount++ < NAMED_MAX) {
+      findings.add(
+          finding(
+              "OBJECT_LOST",
+              Severity.SEVERITY_CRITICAL,
+              partition.resource(),
+              "partition "
+                  + partition.partition().partition()
+                  + " of topic '"
+                  + partition.topic().name()
+                  + "' has lost the object with "
+                  + report.getObjectProblem()
+                  + (report.getLostObjects() > 1
+                      ? "; and " + (report.getLostObjects() - 1) + " more"
+                      : ""),
+              "a replica that has the file uploads it again. If this stays, put the object back or give those records up: almadia explain OBJECT_LOST"));
+    }
+  }
+
+  void addCatalog(int broker, CatalogReport report) {
+    addFailure(broker, "the catalog", report.getProblem());
+    if (report.getBackupAgeMs() > LATE_MS_MAX) {
+      findings.add(
+          finding(
+              "UPLOADS_LATE",
+              Severity.SEVERITY_WARNING,
+              "cluster",
+              "the catalog has lacked a tiered partition for over ten minutes, so a restore would lack it",
+              "check the object store, and the network to it"));
+    }
+    if (report.getForeignObjects() > 0) {
+      findings.add(
+          finding(
+              "OTHER_HISTORY",
+              Severity.SEVERITY_WARNING,
+              "cluster",
+              "the object store has catalogs or folders of another history of this cluster ("
+                  + report.getForeignObjects()
+                  + "), so nothing is deleted there",
+              OTHER_HISTORY_HINT));
+    }
+  }
+
+  private void addFailure(int broker, String subject, String problem) {
+    if (!problem.isEmpty() && withoutStore.add(broker)) {
+      findings.add(
+          finding(
+              "OBJECT_STORE_FAILING",
+              Severity.SEVERITY_WARNING,
+              "brokers/" + broker,
+              subject + " on broker " + broker + ": " + problem,
+              "fix the cause; the broker tries again every few seconds, and keeps the records on its disk"));
+    }
+  }
+
+  List<Finding> findings() {
+    return Stream.concat(
+            findings.stream(),
+            foreignObjects.entrySet().stream()
+                .limit(NAMED_MAX)
+                .map(
+                    topic ->
+                        finding(
+                            "OTHER_HISTORY",
+                            Severity.SEVERITY_WARNING,
+                            "topics/" + topic.getKey(),
+                            "the object store has segments or manifests of another history of topic '"
+                                + topic.getKey()
+                                + "' ("
+                                + topic.getValue()
+                                + "), which may be the only copy of some records",
+                            OTHER_HISTORY_HINT)))
+        .toList();
+  }
+
+  /** A copy may take any time, and the cluster is healthy meanwhile. */
+  List<Finding> notes() {
+    return Stream.concat(
+            copyBytes.entrySet().stream()
+                .limit(NAMED_MAX)
+                .map(
+                    topic ->
+                        finding(
+                            "RESTORE_COPYING",
+                            Severity.SEVERITY_UNSPECIFIED,
+                            "topics/" + topic.getKey(),
+                            "topic '"
+                                + topic.getKey()
+                                + "' has yet to copy "
+                                + topic.getValue()
+                                + " bytes from the source of its restore",
+                            "keep the source's folder in the store until this note has gone")),
+            waitingSweeps.stream()
+                .limit(NAMED_MAX)
+                .map(
+                    topic ->
+                        finding(
+                            "RESTORE_COPYING",
+                            Severity.SEVERITY_UNSPECIFIED,
+                            "topics/" + topic,
+                            "unneeded objects of topic '"
+                                + topic
+                                + "' stay in the store, because a topic that was restored from it may read them",
+                            "they go when that topic has copied them; it may be in another cluster")))
+        .toList();
+  }
+
+  private static Finding finding(
+      String code, Severity severity, String resource, String message, String hint) {
+    return Finding.newBuilder()
+        .setCode(code)
+        .setSeverity(severity)
+        .setResource(resource)
+        .setMessage(message)
+        .setHint(hint)
+        .build();
+  }
+}

@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.segment;
+
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.segment.BackupAge;
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.TieringRules;
+import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.tier.Bucket;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.internal.v1.DiscardObjectsResponse;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.internal.v1.SegmentReport;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.v1.TopicConfig;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the object store in line with one partition's list, in one term of its leader. Its requests
+ * run beside the partition's jobs, so a slow store holds up no roll. Thread of the segments only.
+ *
+ * <p>It begins with an inspection, because it must know of another history before it writes. It
+ * inspects again as a part of each sweep and each scrub, and when the marker was gone.
+ */
+final class PartitionBackup {
+  private final SegmentWork work;
+  private final BrokerContext broker;
+  private final Bucket bucket;
+  private final Partition partition;
+  private final long term;
+  private final Inspector inspector;
+  private final Manifests manifests;
+  private final ObjectSweep sweep;
+  private final ObjectScrub.Rotation scrub;
+  final Uploads uploads;
+
+  private final Errand describing;
+  private final Errand sweeping;
+  private final Errand scrubbing;
+
+  /** Keeps a check of the newest manifest apart from the write of the next. */
+  private final SegmentWork.Turns manifestTurns;
+
+  private BackupAge age = new BackupAge();
+  private long ageMs;
+
+  /** The losses of the marker before the last inspection; -1 before the first. */
+  private int inspectedAfter = -1;
+
+  PartitionBackup(SegmentJobs jobs, Partition partition, long term, Runnable onUploaded) {
+    this.work = jobs.work;
+    this.broker = work.broker;
+    this.bucket = work.bucket;
+    this.partition = partition;
+    this.term = term;
+    this.inspector = new Inspector(work, partition, term);
+    this.manifests = new Manifests(work, partition, inspector);
+    this.sweep = new ObjectSweep(work, partition, inspector);
+    this.scrub = jobs.scrub.new Rotation(partition);
+    this.uploads =
+        new Uploads(
+            work,
+            partition,
+            () -> {
+              onUploaded.run();
+              advance();
+            });
+    this.describing = new Errand(work, this::advance);
+    this.sweeping = new Errand(work, () -> {});
+    this.scrubbing = new Errand(work, this::advance);
+    this.manifestTurns = work.new Turns(1);
+  }
+
+  private SegmentList list() {
+    return partition.segments().list();
+  }
+
+  /** Null unless the topic may have objects. */
+  private @Nullable TopicConfig config() {
+    PartitionOfTopic placed = broker.image().partitionOf(partition.raftGroupId());
+    return placed == null || !TopicTiering.wasEverOn(placed.topic().config())
+        ? null
+        : placed.topic().config();
+  }
+
+  /** Whether the list has all committed changes, and is whole. */
+  boolean isReady() {
+    GroupView view = partition.view();
+    return view != null
+        && view.leadsIn(term)
+        && partition.segments().appliedTerm() == term
+        && partition.restoring() == null
+        && !broker.isShuttingDown();
+  }
+
+  /** Starts what is due. */
+  void advance() {
+    TopicConfig config = config();
+    if (config == null || !isReady()) {
+      return;
+    }
+    if (inspectedAfter != bucket.markerLosses()) {
+      if (describing.isFree()) {
+        describing.start(inspect(), 0);
+      }
+      return;
+    }
+    if (describing.isFree() && manifests.isDue(list())) {
+      describing.start(manifestTurns.run(this::describe), bucket.config().manifestMs());
+    } else if (describing.isFree()) {
+      describing.clearProblem();
+    }
+    if (sweeping.isFree() && sweep.isDue() && !broker.isCutOff()) {
+      sweeping.start(sweep.run(), bucket.config().keepMs());
+    }
+    if (scrubbing.isFree() && scrub.isDue()) {
+      scrubbing.start(scrub.run(this::inspect), 0);
+    }
+    uploads.advance(TopicTiering.isOn(config));
+  }
+
+  /** Lists the folder, and checks the newest manifest. */
+  private CompletableFuture<Ok> inspect() {
+    return manifestTurns.run(
+        () -> {
+          int losses = bucket.markerLosses();
+          return inspector
+              .inspect()
+              .thenCompose(
+                  found -> {
+                    if (inspectedAfter < 0) {
+                      found.manifests().forEach(one -> sweep.noteManifest(one.writtenMs()));
+                    }
+                    return manifests.check(found.manifests());
+                  })
+              .thenApply(
+                  ok -> {
+                    inspectedAfter = losses;
+                    return ok;
+                  });
+        });
+  }
+
+  private CompletableFuture<Ok> describe() {
+    SegmentList list = list();
+    return manifests.isDue(list)
+        ? manifests
+            .write(list)
+            .thenApply(
+                ok -> {
+                  sweep.noteManifest(broker.wallMillis());
+                  return ok;
+                })
+        : CompletableFuture.completedFuture(Ok.OK);
+  }
+
+  /** Checks the newest manifest now, and writes it again if it is lost. */
+  CompletableFuture<Ok> verify() {
+    return config() == null || !isReady()
+        ? CompletableFuture.completedFuture(Ok.OK)
+        : inspect().thenCompose(ok -> manifestTurns.run(this::describe));
+  }
+
+  CompletableFuture<DiscardObjectsResponse> discard() {
+    return isReady()
+        ? sweep.discard().thenCompose(response -> verify().thenApply(ok -> response))
+        : Async.refused(LeaderReads.noLeader(broker, partition.raftGroupId()));
+  }
+
+  /** Uploads a rewrite of uploaded segments, before it is listed. */
+  CompletableFuture<Ok> upload(Segment segment) {
+    return (inspectedAfter < 0 ? inspect() : CompletableFuture.completedFuture(Ok.OK))
+        .thenCompose(ok -> work.objects.upload(partition, segment));
+  }
+
+  /**
+   * Measures the backup's age. Called about every second.
+   *
+   * @param unrolledMs gives the append time of the first record that is in no segment
+   */
+  void measure(GroupView view, LongSupplier unrolledMs) {
+    TopicConfig config = config();
+    if (config == null || !TopicTiering.isOn(config) || partition.restoring() != null) {
+      age = new BackupAge();
+      ageMs = 0;
+      return;
+    }
+    SegmentList list = list();
+    // Until the store has answered, the list is the best that this leader knows.
+    long offset =
+        Math.max(
+            view.logStartOffset(),
+            inspectedAfter < 0 ? TieringRules.restoredEnd(list) : manifests.savedEnd());
+    age.observe(view.highWatermark(), offset, broker.nanoTime());
+    LongSupplier appendMs =
+        offset < list.endOffset()
+            ? list.segments().get(list.numberOf(offset))::getFirstAppendMs
+            : unrolledMs;
+    ageMs = offset < view.highWatermark() ? ageMs(config, offset, appendMs) : 0;
+  }
+
+  /** For how long a batch of the log has waited, by the clock that says more. */
+  long ageMs(LoggedBatch batch) {
+    TopicConfig config = config();
+    return Math.max(
+        broker.wallMillis() - batch.appendTimeMs(),
+        config == null ? 0 : ageMs(config, batch.firstOffset(), batch::appendTimeMs));
+  }
+
+  private long ageMs(TopicConfig config, long offset, LongSupplier appendMs) {
+    return age.ageMs(
+        offset, appendMs, config.getTieringLagMs(), broker.wallMillis(), broker.nanoTime());
+  }
+
+  /** Whether an upload waits, or the store fails. */
+  boolean isBehind() {
+    return list().uploadedCount() < list().segments().size() || !problem().isEmpty();
+  }
+
+  /** Whether a request runs, or a record is not in the backup. */
+  boolean hasWork() {
+    return ageMs > 0
+        || uploads.hasWork()
+        || describing.isBusy()
+        || !problem().isEmpty()
+        || (inspectedAfter >= 0 && manifests.isDue(list()));
+  }
+
+  private String problem() {
+    return Stream.of(
+            uploads.problem(), describing.problem(), sweeping.problem(), scrubbing.problem())
+        .filter(text -> !text.isEmpty())
+        .findFirst()
+        .orElse("");
+  }
+
+  SegmentReport.Builder report() {
+    TopicConfig config = config();
+    long usualMs = config == null ? 0 : config.getTieringLagMs() + bucket.config().manifestMs();
+    return SegmentReport.newBuilder()
+        .setBackupAgeMs(ageMs)
+        .setUploadLateMs(Math.max(0, ageMs - usualMs))
+        .setCopyBytes(manifests.copyBytes(list()))
+        .setForeignObjects(inspector.foreignCount())
+        .setSweepWaits(sweep.isWaiting())
+        .setStoreProblem(problem());
+  }
+}

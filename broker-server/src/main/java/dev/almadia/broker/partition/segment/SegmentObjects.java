@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.segment;
+
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.tier.Bucket;
+import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
+import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.storage.SegmentFiles;
+import dev.almadia.storage.objects.Content;
+import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.storage.objects.ObjectStoreException;
+import io.grpc.Deadline;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.zip.CRC32C;
+
+/** Writes and checks the objects of segments, for all partitions. Thread of the segments only. */
+final class SegmentObjects {
+  private static final int PIECE_BYTES = 4 << 20;
+
+  private final SegmentWork work;
+  private final Bucket bucket;
+
+  /** The reads of whole objects that are running, by key. */
+  private final Map<String, CompletableFuture<Boolean>> reading = new HashMap<>();
+
+  /** Until when each object that was read whole counts as just seen; the oldest is first. */
+  private final Map<String, Deadline> seen = new LinkedHashMap<>();
+
+  SegmentObjects(SegmentWork work, Bucket bucket) {
+    this.work = work;
+    this.bucket = bucket;
+  }
+
+  /** Uploads a file. It fails with a {@link StoreException} if the file is missing or damaged. */
+  CompletableFuture<Ok> upload(long raftGroupId, Segment segment) {
+    String key = bucket.keys().segment(raftGroupId, segment);
+    SegmentFiles files = work.partitions.segments().files();
+    return work.onThread(
+        bucket.run(
+            Lane.UPLOADS,
+            store -> {
+              Content content =
+                  new Content(
+                      (position, length) ->
+                          files.read(raftGroupId, segment.getName(), position, length),
+                      segment.getFileBytes());
+              if (content.crc32c() != segment.getCrc32C()) {
+                throw new StoreException(
+                    StoreException.Reason.CORRUPT,
+                    "the file of segment " + segment.getName() + " has a wrong checksum");
+              }
+              store.put(key, content);
+            }));
+  }
+
+  /** Uploads a replica's file, and has a damaged one copied again. */
+  CompletableFuture<Ok> upload(Partition partition, Segment segment) {
+    return upload(partition.raftGroupId(), segment)
+        .whenComplete(
+            (ok, thrown) -> {
+              if (thrown != null && isOfContent(thrown)) {
+                partition
+                    .segments()
+                    .markDamaged(
+                        segment.getName(), String.valueOf(Statuses.unwrap(thrown).getMessage()));
+              }
+            });
+  }
+
+  /** Whether a request has failed because a file or an object is missing or damaged. */
+  static boolean isOfContent(Throwable thrown) {
+    return Statuses.unwrap(thrown) instanceof StoreException e
+        && e.reason() != StoreException.Reason.EXHAUSTED;
+  }
+
+  /** Copies an object from the source of a restore. Says false if it is lost there. */
+  CompletableFuture<Boolean> copy(Partition partition, Segment segment) {
+    String key = bucket.keys().segment(partition.raftGroupId(), segment);
+    return noting(
+        partition, segment, bucket.run(Lane.COPIES, store -> store.copy(segment.getSource(), key)));
+  }
+
+  /**
+   * Reads an object whole, and says whether it is intact. The partition's lost objects follow the
+   * result. It fails if the store does.
+   */
+  CompletableFuture<Boolean> check(Partition partition, Segment segment) {
+    String key = bucket.keys().objectOf(partition.raftGroupId(), segment);
+    CompletableFuture<Boolean> running = reading.get(key);
+    if (running != null) {
+      return running;
+    }
+    seen.remove(key);
+    CompletableFuture<Boolean> isIntact =
+        noting(partition, segment, bucket.run(Lane.CHECKS, store -> readWhole(store, key, segment)))
+            .whenComplete(
+                (intact, thrown) -> {
+                  var unused = reading.remove(key);
+                  if (Boolean.TRUE.equals(intact)) {
+                    partition.segments().lostObjects().remove(segment);
+                    forgetOld();
+                    seen.put(key, work.broker.deadlineAfter(work.limits.retryMs()));
+                  }
+                });
+    reading.put(key, isIntact);
+    return isIntact;
+  }
+
+  /** As {@link #check}, unless that has just found the object intact. */
+  CompletableFuture<Boolean> confirm(Partition partition, Segment segment) {
+    forgetOld();
+    return seen.containsKey(bucket.keys().objectOf(partition.raftGroupId(), segment))
+            && !partition.segments().lostObjects().contains(segment)
+        ? CompletableFuture.completedFuture(true)
+        : check(partition, segment);
+  }
+
+  /** Whether this broker's own store has an object with its last byte. */
+  CompletableFuture<Boolean> has(long raftGroupId, Segment segment) {
+    String key = bucket.keys().objectOf(raftGroupId, segment);
+    return work.onThread(
+        bucket.call(Lane.UPKEEP, store -> Bucket.has(store, key, segment.getFileBytes() - 1)));
+  }
+
+  private void forgetOld() {
+    Iterator<Deadline> oldest = seen.values().iterator();
+    while (oldest.hasNext() && oldest.next().isExpired()) {
+      oldest.remove();
+    }
+  }
+
+  private CompletableFuture<Boolean> noting(
+      Partition partition, Segment segment, CompletableFuture<Ok> request) {
+    return work.onThread(request)
+        .handle(
+            (ok, thrown) -> {
+              if (thrown != null && !isOfContent(thrown)) {
+                throw new CompletionException(Statuses.unwrap(thrown));
+              }
+              if (thrown != null) {
+                partition
+                    .segments()
+                    .lostObjects()
+                    .add(segment, String.valueOf(Statuses.unwrap(thrown).getMessage()));
+              }
+              return thrown == null;
+            });
+  }
+
+  private static void readWhole(ObjectStore store, String key, Segment segment) {
+    CRC32C crc = new CRC32C();
+    for (long position = 0; position < segment.getFileBytes(); position += PIECE_BYTES) {
+      crc.update(
+          store.get(key, position, (int) Math.min(PIECE_BYTES, segment.getFileBytes() - position)));
+    }
+    if ((int) crc.getValue() != segment.getCrc32C()) {
+      throw ObjectStoreException.damaged(key, "its checksum is wrong");
+    }
+  }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.tier;
+
+import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.storage.objects.Content;
+import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.storage.objects.ObjectStoreException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * The object that shows which store is a cluster's. It holds the cluster's id, and is kept twice. A
+ * broker restores a copy only by a request that names the other one. So it cannot mark a store that
+ * was swapped meanwhile. All calls block.
+ */
+public final class StoreMarker {
+  private StoreMarker() {}
+
+  /** Makes a store the cluster's. Only an operator's command leads here. */
+  public static void write(ObjectStore store, ObjectKeys keys) {
+    store.put(keys.marker(), Content.of(contentOf(keys)));
+    store.put(keys.marker() + ObjectKeys.COPY, Content.of(contentOf(keys)));
+  }
+
+  /** Whether the store has a copy. Any content counts, because the key has the cluster's id. */
+  public static boolean isIn(ObjectStore store, ObjectKeys keys) {
+    if (Bucket.has(store, keys.marker())) {
+      return true;
+    }
+    boolean hasCopy = Bucket.has(store, keys.marker() + ObjectKeys.COPY);
+    if (hasCopy) {
+      copy(store, keys.marker() + ObjectKeys.COPY, keys.marker());
+    }
+    return hasCopy;
+  }
+
+  /** Replaces a missing or damaged copy by the other one. */
+  public static void repair(ObjectStore store, ObjectKeys keys) {
+    String first = keys.marker();
+    String second = first + ObjectKeys.COPY;
+    boolean isFirstIntact = isIntact(store, first, keys);
+    if (isIntact(store, second, keys)) {
+      if (!isFirstIntact) {
+        copy(store, second, first);
+      }
+    } else if (isFirstIntact || !Bucket.has(store, second)) {
+      copy(store, first, second);
+    }
+  }
+
+  private static void copy(ObjectStore store, String from, String to) {
+    try {
+      store.copy(from, to);
+    } catch (ObjectStoreException e) {
+      throw ObjectStoreException.unavailable("the marker cannot be restored: " + e.getMessage());
+    }
+  }
+
+  private static boolean isIntact(ObjectStore store, String key, ObjectKeys keys) {
+    byte[] content = contentOf(keys);
+    return Bucket.has(store, key, content.length - 1)
+        && Arrays.equals(content, store.get(key, 0, content.length));
+  }
+
+  private static byte[] contentOf(ObjectKeys keys) {
+    return keys.clusterId().getBytes(StandardCharsets.UTF_8);
+  }
+}
