@@ -162,17 +162,31 @@ final class Evictions {
     return askLeader(raftGroupId, segment.getName())
         .handle(
             (response, thrown) ->
-                thrown == null ? response.getVerdict() : ObjectVerdict.OBJECT_VERDICT_UNUSED)
+                thrown == null && response.getVerdict() == ObjectVerdict.OBJECT_VERDICT_INTACT)
         .thenCompose(
-            verdict ->
-                verdict == ObjectVerdict.OBJECT_VERDICT_INTACT
-                    ? work.objects.has(raftGroupId, segment)
-                    : CompletableFuture.completedFuture(false))
-        .thenCompose(
-            isSeen ->
-                isSeen
+            isIntact ->
+                isIntact
                     ? CompletableFuture.completedFuture(true)
-                    : work.objects.confirm(partition, segment));
+                    : work.objects.confirm(partition, segment))
+        .thenCompose(
+            isIntact ->
+                isIntact
+                    ? isStillThere(partition, segment)
+                    : CompletableFuture.completedFuture(false));
+  }
+
+  /**
+   * The read may be some seconds old, or of another store. If the object is absent, a read notes
+   * the loss.
+   */
+  private CompletableFuture<Boolean> isStillThere(Partition partition, Segment segment) {
+    return work.objects
+        .has(partition.raftGroupId(), segment)
+        .thenCompose(
+            isThere ->
+                isThere
+                    ? CompletableFuture.completedFuture(true)
+                    : work.objects.check(partition, segment));
   }
 
   /** Asks until the leader's read has ended. It fails unless another broker leads. */

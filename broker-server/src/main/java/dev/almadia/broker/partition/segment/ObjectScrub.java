@@ -81,7 +81,7 @@ final class ObjectScrub {
             Segment segment = left.next();
             offset = segment.getEndOffset();
             readBytes += Math.max(segment.getFileBytes(), work.limits.stepBytes());
-            return work.objects.confirm(partition, segment).thenApply(isIntact -> true);
+            return work.objects.check(partition, segment).thenApply(isIntact -> true);
           });
     }
   }

@@ -133,7 +133,7 @@ final class ObjectSweep {
             () ->
                 left.hasNext()
                     ? work.objects
-                        .confirm(partition, left.next())
+                        .check(partition, left.next())
                         .thenApply(intact -> isIntact[0] = intact)
                     : CompletableFuture.completedFuture(false))
         .thenApply(ok -> isIntact[0]);

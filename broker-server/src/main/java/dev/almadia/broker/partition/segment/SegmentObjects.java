@@ -31,7 +31,7 @@ final class SegmentObjects {
   /** The reads of whole objects that are running, by key. */
   private final Map<String, CompletableFuture<Boolean>> reading = new HashMap<>();
 
-  /** Until when each object that was read whole counts as just seen; the oldest is first. */
+  /** Until when each confirmed object counts as just seen; the oldest is first. */
   private final Map<String, Deadline> seen = new LinkedHashMap<>();
 
   SegmentObjects(SegmentWork work, Bucket bucket) {
@@ -106,21 +106,30 @@ final class SegmentObjects {
                   var unused = reading.remove(key);
                   if (Boolean.TRUE.equals(intact)) {
                     partition.segments().lostObjects().remove(segment);
-                    forgetOld();
-                    seen.put(key, work.broker.deadlineAfter(work.limits.retryMs()));
                   }
                 });
     reading.put(key, isIntact);
     return isIntact;
   }
 
-  /** As {@link #check}, unless that has just found the object intact. */
+  /**
+   * As {@link #check}, before a file is deleted. Replicas that ask at about the same time share one
+   * read.
+   */
   CompletableFuture<Boolean> confirm(Partition partition, Segment segment) {
+    String key = bucket.keys().objectOf(partition.raftGroupId(), segment);
     forgetOld();
-    return seen.containsKey(bucket.keys().objectOf(partition.raftGroupId(), segment))
-            && !partition.segments().lostObjects().contains(segment)
-        ? CompletableFuture.completedFuture(true)
-        : check(partition, segment);
+    if (seen.containsKey(key) && !partition.segments().lostObjects().contains(segment)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    return check(partition, segment)
+        .thenApply(
+            isIntact -> {
+              if (isIntact) {
+                seen.putIfAbsent(key, work.broker.deadlineAfter(work.limits.retryMs()));
+              }
+              return isIntact;
+            });
   }
 
   /** Whether this broker's own store has an object with its last byte. */
