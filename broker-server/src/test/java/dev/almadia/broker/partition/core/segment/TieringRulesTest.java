@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentListState;
+import dev.almadia.raft.core.EntryId;
 import dev.almadia.v1.Tiering;
 import dev.almadia.v1.TopicConfig;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -40,6 +42,44 @@ class TieringRulesTest {
             .toList();
     assertThat(TieringRules.garbage(names, list(2, 3, "1-1-b"), list(2, 3, "1-2-c")))
         .containsExactly("1-0-a.segment", "2-2-d.segment");
+  }
+
+  /** Two adopted segments that are not copied, and one that is not uploaded. */
+  private static SegmentList restored() {
+    return new SegmentList(
+        SegmentListState.newBuilder()
+            .setVersion(2)
+            .addSegments(segment("a", 0).toBuilder().setSource("old/a").setBytes(5))
+            .addSegments(segment("b", 1).toBuilder().setSource("old/b").setBytes(7))
+            .addSegments(segment("c", 2).toBuilder().setUploaded(false))
+            .build());
+  }
+
+  private static SegmentList marked(SegmentList list, String... names) {
+    Set<String> stored = Set.of(names);
+    return list.with(
+        TieringRules.mark(list, stored, TieringRules.markedEnd(list, stored)).build(),
+        new EntryId(1, 1));
+  }
+
+  @Test
+  void anUploadIsMarkedBeforeEarlierCopiesAndClaimsNoneOfThem() {
+    SegmentList list = marked(restored(), "b", "c");
+    assertThat(list.uploadedCount()).isEqualTo(3);
+    assertThat(TieringRules.copyBytes(list)).isEqualTo(12);
+  }
+
+  @Test
+  void aCopyBehindAMissingOneIsMarkedAlone() {
+    assertThat(marked(restored(), "b").segments())
+        .map(Segment::getSource)
+        .containsExactly("old/a", "", "");
+  }
+
+  @Test
+  void oneChangeMarksAllSegmentsUpToTheFirstThatIsNotStored() {
+    assertThat(marked(restored(), "a", "b", "c").segments()).noneMatch(TieringRules::isUnmarked);
+    assertThat(TieringRules.markedEnd(restored(), Set.of())).isZero();
   }
 
   @Test

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.segment;
+
+import static dev.almadia.broker.Waits.HANG;
+import static dev.almadia.broker.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.server.BrokerClusterTest;
+import dev.almadia.broker.server.TestCluster;
+import dev.almadia.v1.ClusterServiceGrpc;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.DiscardOtherHistoriesRequest;
+import dev.almadia.v1.GetClusterHealthRequest;
+import dev.almadia.v1.MarkObjectStoreRequest;
+import dev.almadia.v1.Partition;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.Tiering;
+import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.UpdateTopicRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A real broker, whose operator makes mistakes with its directory and its store. */
+@Order(1)
+class LastCopyTest {
+  private static final String TOPIC = "orders";
+
+  @TempDir Path folder;
+  private TestCluster cluster;
+  private Path store;
+
+  @BeforeEach
+  void startWithOneUploadedRecord() throws Exception {
+    store = folder.resolve("store");
+    cluster =
+        new TestCluster(folder, 1)
+            .with("object-store", "file:" + store)
+            .with("object-keep-ms", "1000")
+            .startAll();
+    Topic.Builder topic = Topic.newBuilder().setTopic(TOPIC).setPartitions(1);
+    topic.getConfigBuilder().setTiering(Tiering.TIERING_ON).setTieringLagMs(1_000);
+    var unused = topics().createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
+    cluster.awaitSettled();
+    save("first");
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private TopicServiceGrpc.TopicServiceBlockingStub topics() {
+    return TopicServiceGrpc.newBlockingStub(cluster.channel(1)).withDeadlineAfter(HANG);
+  }
+
+  private Partition partition() {
+    return BrokerClusterTest.partition(cluster.channel(1), TOPIC, 0);
+  }
+
+  /** Writes a record, and waits until a restore would have it. */
+  private void save(String value) {
+    long uploadedBytes = partition().getUploadedBytes();
+    ProduceRequest.Builder request = ProduceRequest.newBuilder().setTopic(TOPIC);
+    request
+        .getBatchBuilder()
+        .getRecordsBuilder()
+        .addRecordsBuilder()
+        .setValue(ByteString.copyFromUtf8(value));
+    var unused =
+        ProducerServiceGrpc.newBlockingStub(cluster.channel(1))
+            .withDeadlineAfter(HANG)
+            .produce(request.build());
+    await()
+        .until(
+            this::partition,
+            now -> now.getUploadedBytes() > uploadedBytes && now.getBackupAgeMs() == 0);
+  }
+
+  private List<String> findings() {
+    return ClusterServiceGrpc.newBlockingStub(cluster.channel(1))
+        .withDeadlineAfter(HANG)
+        .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
+        .getFindingsList()
+        .stream()
+        .map(finding -> finding.getCode() + " " + finding.getResource())
+        .toList();
+  }
+
+  private List<Path> segments() throws IOException {
+    try (Stream<Path> files = Files.walk(store)) {
+      return files.filter(file -> file.toString().endsWith(".segment")).toList();
+    } catch (UncheckedIOException e) {
+      // The broker has deleted a file meanwhile.
+      return segments();
+    }
+  }
+
+  private void endLocalRetention() {
+    UpdateTopicRequest.Builder request = UpdateTopicRequest.newBuilder();
+    request.getTopicBuilder().setTopic(TOPIC).getConfigBuilder().setLocalRetentionTimeMs(1);
+    request.getUpdateMaskBuilder().addPaths("config.local_retention_time_ms");
+    var unused = topics().updateTopic(request.build());
+  }
+
+  private void assertFirstIsReadFromTheStore() {
+    await().until(() -> partition().getUploadedLocalBytes() == 0);
+    assertThat(BrokerClusterTest.fetch(cluster.channel(1), TOPIC, 0).toString()).contains("first");
+  }
+
+  @Test
+  void aDamagedObjectIsUploadedAgainBeforeItsFileGoes() throws Exception {
+    Path object = segments().get(0);
+    byte[] intact = Files.readAllBytes(object);
+    Files.write(object, new byte[intact.length]);
+    endLocalRetention();
+    assertFirstIsReadFromTheStore();
+    assertThat(object).hasBinaryContent(intact);
+  }
+
+  @Test
+  void anEmptiedStoreGetsNothingUntilItIsMarkedAndThenAllThatTheDiskHas() throws Exception {
+    Files.move(store, folder.resolve("away"));
+    endLocalRetention();
+    await().until(this::findings, codes -> codes.contains("OBJECT_STORE_FAILING brokers/1"));
+    assertThat(partition().getUploadedLocalBytes()).isPositive();
+
+    assertThat(topics().markObjectStore(MarkObjectStoreRequest.getDefaultInstance()).getWasMarked())
+        .isFalse();
+    assertFirstIsReadFromTheStore();
+    CreateTopicRequest.Builder restore =
+        CreateTopicRequest.newBuilder().setRestoreFrom(TOPIC).setValidateOnly(true);
+    restore.getTopicBuilder().setTopic("copy");
+    await()
+        .ignoreExceptions()
+        .until(() -> topics().createTopic(restore.build()).getRestored().getRecords() == 1);
+  }
+
+  @Test
+  void afterADirectoryIsPutBackTheNewerObjectsStayUntilTheyAreDiscarded() throws Exception {
+    Path data = Path.of(cluster.settings(1).get("data"));
+    cluster.stop(1);
+    copy(data, folder.resolve("copy"));
+    List<Path> shared = segments();
+    restart();
+    save("lost");
+    cluster.stop(1);
+    List<Path> newer = segments().stream().filter(file -> !shared.contains(file)).toList();
+    cluster.wipe(1);
+    copy(folder.resolve("copy"), data);
+    restart();
+
+    // The list overtakes the other history's.
+    save("second");
+    save("third");
+    await()
+        .until(
+            this::findings,
+            codes ->
+                codes.containsAll(List.of("OTHER_HISTORY topics/orders", "OTHER_HISTORY cluster")));
+    assertThat(newer).isNotEmpty().allMatch(Files::exists);
+
+    String clusterId = cluster.runningBroker(1).image().clusterId();
+    var unused =
+        topics()
+            .discardOtherHistories(
+                DiscardOtherHistoriesRequest.newBuilder().setClusterId(clusterId).build());
+    assertThat(newer).noneMatch(Files::exists);
+    assertThat(shared).allMatch(Files::exists);
+    await().until(this::findings, List::isEmpty);
+  }
+
+  private void restart() throws Exception {
+    cluster.start(1);
+    cluster.awaitSettled();
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file)), StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
+  }
+}
