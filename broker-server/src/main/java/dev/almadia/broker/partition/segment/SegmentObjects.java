@@ -81,11 +81,22 @@ final class SegmentObjects {
         && e.reason() != StoreException.Reason.EXHAUSTED;
   }
 
-  /** Copies an object from the source of a restore. Says false if it is lost there. */
+  /**
+   * Copies an object from the source of a restore. Says false if it is lost there. The source may
+   * go afterwards, so it is read first: a damaged copy would take the place of what can be
+   * repaired.
+   */
   CompletableFuture<Boolean> copy(Partition partition, Segment segment) {
     String key = bucket.keys().segment(partition.raftGroupId(), segment);
     return noting(
-        partition, segment, bucket.run(Lane.COPIES, store -> store.copy(segment.getSource(), key)));
+        partition,
+        segment,
+        bucket.run(
+            Lane.COPIES,
+            store -> {
+              readWhole(store, segment.getSource(), segment);
+              store.copy(segment.getSource(), key);
+            }));
   }
 
   /**
