@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.segment;
 
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.partition.core.segment.DocumentName;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
@@ -30,6 +31,9 @@ final class Manifests {
   private @Nullable SegmentList saved;
 
   private long copyBytes;
+
+  /** The name of the newest manifest at the last check; empty if there was none. */
+  private String checkedName = "";
 
   /** The last list that was written or found needless. */
   private @Nullable SegmentList described;
@@ -60,6 +64,7 @@ final class Manifests {
         .thenApply(
             found -> {
               setSaved(found.orElse(null));
+              checkedName = own.isEmpty() ? "" : own.get(own.size() - 1).name();
               described = null;
               return Ok.OK;
             });
@@ -93,7 +98,7 @@ final class Manifests {
   }
 
   CompletableFuture<Ok> write(SegmentList list) {
-    String name = ObjectKeys.manifestName(list, work.broker.image().catalogs().last());
+    String name = nameOf(list);
     String key = bucket.keys().manifests(partition.raftGroupId()) + name;
     inspector.trust(name);
     return work.onThread(
@@ -104,6 +109,17 @@ final class Manifests {
               described = list;
               return ok;
             });
+  }
+
+  /** A damaged manifest is replaced under its own name, because a new one may sort before it. */
+  private String nameOf(SegmentList list) {
+    boolean isChecked =
+        !checkedName.isEmpty()
+            && checkedName.equals(
+                ObjectKeys.manifestName(list, DocumentName.of(checkedName).catalogEpoch()));
+    return isChecked
+        ? checkedName
+        : ObjectKeys.manifestName(list, work.broker.image().catalogs().last());
   }
 
   private void setSaved(@Nullable SegmentList list) {
