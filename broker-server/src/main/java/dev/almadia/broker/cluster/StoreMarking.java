@@ -57,7 +57,7 @@ final class StoreMarking {
     return probe(true);
   }
 
-  /** Serves MarkObjectStore. */
+  /** Serves MarkObjectStore. It also replaces two damaged copies, which no broker does. */
   CompletableFuture<MarkObjectStoreResponse> mark(MarkObjectStoreRequest request) {
     Features.check(Feature.OBJECT_STORE, context.image()).require();
     return bucket
@@ -65,7 +65,7 @@ final class StoreMarking {
         .exceptionallyCompose(TopicRestores::refusal)
         .thenCompose(
             wasMarked ->
-                probe(!wasMarked && !request.getValidateOnly())
+                probe(!request.getValidateOnly())
                     .thenApply(
                         ok ->
                             MarkObjectStoreResponse.newBuilder().setWasMarked(wasMarked).build()));
