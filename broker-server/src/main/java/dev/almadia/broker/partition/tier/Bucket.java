@@ -207,6 +207,7 @@ public final class Bucket {
     hasMarker = isThere;
     lacksMarker = !isThere;
     if (!isThere) {
+      references.forgetCatalogs();
       throw ObjectStoreException.unavailable(
           "it lacks this cluster's "
               + keys().marker()

@@ -64,6 +64,11 @@ public final class References {
     this.knownMs = config.manifestMs();
   }
 
+  /** The last listing may have been of another store. */
+  void forgetCatalogs() {
+    inCatalogs = null;
+  }
+
   /** Call it after a barrier of the metadata. */
   public Needed read(ObjectStore store) {
     MetadataImage image = broker.image();
