@@ -157,10 +157,12 @@ public final class TieringRules {
             .setStartOffset(firstOffset(whole))
             .setEndOffset(endOffset)
             .setLast(isLast);
+    // Without epochs, two histories could otherwise give one name to different segments.
+    int firstNumber = manifest.key().hashCode();
     for (Segment segment : whole.segments().subList(from, to)) {
       step.addSegments(
           segment.toBuilder()
-              .setName(own.newName(term, step.getSegmentsCount(), epoch))
+              .setName(own.newName(term, firstNumber + step.getSegmentsCount(), epoch))
               .setSource(manifest.keys().objectOf(manifest.raftGroupId(), segment)));
     }
     return SegmentChange.newBuilder()
