@@ -232,11 +232,13 @@ public final class RunningBroker implements ControlContext {
   /**
    * Opens the restored Raft groups and starts to look for the cluster. The ports must be open.
    *
-   * @param addresses this broker's id and addresses; its feature level is added here
+   * @param addresses this broker's id and addresses; only the simulator names a feature level
    */
   public void start(BrokerRegistration addresses, List<RestoredGroup> restored) {
     BrokerRegistration registration =
-        addresses.toBuilder().setFeatureLevel(FeatureLevels.NEWEST).build();
+        addresses.getFeatureLevel() > 0
+            ? addresses
+            : addresses.toBuilder().setFeatureLevel(FeatureLevels.NEWEST).build();
     RestoredGroup own = null;
     for (RestoredGroup raftGroup : restored) {
       own = raftGroup.groupId() == MetadataImage.METADATA_GROUP ? raftGroup : own;

@@ -99,8 +99,9 @@ public final class ClusterMembership {
                   .setInitCluster(
                       InitCluster.newBuilder()
                           .setClusterId(newClusterId())
-                          .setFeatureLevel(FeatureLevels.NEWEST)
-                          .setFeatureVersion(FeatureLevels.firstVersionOf(FeatureLevels.NEWEST))
+                          .setFeatureLevel(registration.getFeatureLevel())
+                          .setFeatureVersion(
+                              FeatureLevels.firstVersionOf(registration.getFeatureLevel()))
                           .setSecured(security.isEnforced())
                           .putAllFormedWith(identity.formedWith()))
                   .build()));
