@@ -67,6 +67,7 @@ public final class Invariants {
   private final SegmentChecks segments;
   private final QueueTableChecks queues;
   private final boolean rolls;
+  private boolean hasEnded;
 
   /**
    * Creates the checks of one run.
@@ -96,6 +97,16 @@ public final class Invariants {
     ledgers.put(groupId, new Ledgers.GroupFacts(isPartition, synced));
   }
 
+  /** Ends the checks, because the cluster's history is taken back. */
+  public void end() {
+    hasEnded = true;
+    segments.clear();
+  }
+
+  public boolean hasEnded() {
+    return hasEnded;
+  }
+
   public SegmentChecks segments() {
     return segments;
   }
@@ -119,7 +130,7 @@ public final class Invariants {
   @SuppressWarnings("ReferenceEquality")
   public void turned(BrokerWatch broker) {
     Map<Long, Seen> shown = seen.get(broker.id());
-    if (shown == null) {
+    if (shown == null || hasEnded) {
       return;
     }
     for (GroupView view : broker.views()) {
@@ -356,32 +367,44 @@ public final class Invariants {
 
   /** An entry was written to a broker's disk. */
   public void wrote(int replicaId, long groupId, Entry entry, long prevTerm) {
-    promises.wrote(replicaId, groupId, entry, prevTerm);
+    if (!hasEnded) {
+      promises.wrote(replicaId, groupId, entry, prevTerm);
+    }
   }
 
   /** An entry on a broker's disk is safe from a power loss from now on. */
   public void synced(int replicaId, long groupId, long term, long index) {
-    promises.synced(replicaId, groupId, term, index);
+    if (!hasEnded) {
+      promises.synced(replicaId, groupId, term, index);
+    }
   }
 
   /** A broker truncated an entry on its disk. */
   public void truncated(int replicaId, long groupId, long term, long index) {
-    promises.truncated(replicaId, groupId, term, index);
+    if (!hasEnded) {
+      promises.truncated(replicaId, groupId, term, index);
+    }
   }
 
   /** A power loss took an entry that was not synced. */
   public void lost(int replicaId, long groupId, long term, long index) {
-    promises.lost(replicaId, groupId, term, index);
+    if (!hasEnded) {
+      promises.lost(replicaId, groupId, term, index);
+    }
   }
 
   /** A replica was deliberately deleted from its disk. */
   public void destroyed(long groupId, int replicaId) {
-    members.destroyed(ledger(groupId), replicaId);
+    if (!hasEnded) {
+      members.destroyed(ledger(groupId), replicaId);
+    }
   }
 
   /** Checks that the votes and acknowledgements in an outgoing batch are durable. */
   public void sent(BrokerWatch broker, PeerBatch batch) {
-    promises.sent(broker, batch);
+    if (!hasEnded) {
+      promises.sent(broker, batch);
+    }
   }
 
   // ---- clients and metadata
@@ -465,9 +488,9 @@ public final class Invariants {
         : new ConfigHistory.Placed(ledger.committedConfigIndex, ledger.committedConfig);
   }
 
-  /** The last committed index that any replica has shown. */
+  /** The last committed index that any replica has shown; 0 after {@link #end}. */
   public long committed(long groupId) {
-    return ledger(groupId).committed();
+    return hasEnded ? 0 : ledger(groupId).committed();
   }
 
   /** The record offset after the last committed entry. */

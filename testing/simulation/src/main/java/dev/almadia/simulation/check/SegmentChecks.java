@@ -13,6 +13,10 @@ public final class SegmentChecks {
     this.violations = violations;
   }
 
+  void clear() {
+    ledgers.clear();
+  }
+
   public SegmentLedger of(long groupId) {
     return ledgers.computeIfAbsent(groupId, unused -> new SegmentLedger(violations, groupId));
   }

@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.server.BrokerServices;
@@ -69,6 +70,8 @@ public final class SimBroker implements BrokerWatch {
   private final SimRandom random;
   private Deployment deployment;
   private int lives;
+  private int featureLevel = FeatureLevels.NEWEST;
+  private long resumedNanos;
   private @Nullable Life life;
   private @Nullable String refusal;
 
@@ -301,6 +304,7 @@ public final class SimBroker implements BrokerWatch {
         .setEndpoint(Hosts.open(id).toString())
         .setInternalEndpoint(Hosts.internal(id).toString())
         .setVersion("simulated")
+        .setFeatureLevel(featureLevel)
         .build();
   }
 
@@ -384,8 +388,19 @@ public final class SimBroker implements BrokerWatch {
   public void resume() {
     if (life != null && life.process().isPaused()) {
       world.trace().add(id, "goes on");
+      resumedNanos = world.loop().nowNanos();
       life.process().resume();
     }
+  }
+
+  /** When its last pause has ended; 0 if it had none. */
+  public long resumedNanos() {
+    return resumedNanos;
+  }
+
+  /** It registers with an older feature level, so a cluster of such brokers stays there. */
+  public void limitFeatureLevel(int level) {
+    featureLevel = level;
   }
 
   /** Stops as on SIGTERM, in the steps of {@code Broker.stop}, and is gone. */
@@ -545,7 +560,7 @@ public final class SimBroker implements BrokerWatch {
     }
 
     @Override
-    public void deleted(long groupId, String name) {
+    public void deleted(long groupId, String name, byte[] bytes) {
       if (life != null && life.running().partitions().isOpen(groupId)) {
         world
             .invariants()
@@ -559,6 +574,9 @@ public final class SimBroker implements BrokerWatch {
   private final class ImageWatcher implements MetadataListener {
     @Override
     public void imageChanged(MetadataImage before, MetadataImage after) {
+      if (world.invariants().hasEnded()) {
+        return;
+      }
       world.invariants().imageApplied(id, after);
       world.invariants().queues().imageApplied(after);
       for (TopicImage topic : after.topics().values()) {

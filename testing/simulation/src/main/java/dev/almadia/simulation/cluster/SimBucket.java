@@ -3,12 +3,9 @@ package dev.almadia.simulation.cluster;
 
 import dev.almadia.broker.config.ObjectStoreConfig;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
-import dev.almadia.broker.partition.core.segment.TieringRules;
-import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.routing.Async;
-import dev.almadia.internal.v1.Segment;
 import dev.almadia.simulation.check.SegmentChecks;
 import dev.almadia.simulation.check.Violations;
 import dev.almadia.simulation.kernel.EventLoop;
@@ -17,29 +14,50 @@ import dev.almadia.simulation.kernel.SimProcess;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.storage.objects.Content;
 import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.storage.objects.ObjectStore.Item;
 import dev.almadia.storage.objects.ObjectStoreException;
 import dev.almadia.storage.objects.StoreAddress;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The object store of a simulated cluster. It delays and fails requests, loses responses, and
- * serves requests whose sender has died.
+ * serves requests whose sender has died. It can lose and damage objects, and give way to an empty
+ * store. It remembers the right bytes of every key.
  */
-public final class SimBucket implements ObjectStore {
+public final class SimBucket {
   private static final long NANOS_PER_MILLI = 1_000_000;
   private static final Pattern SEGMENT = Pattern.compile("[^/]+/(\\d+)/([^/]+)\\.segment");
-  private static final Pattern MANIFEST = Pattern.compile("([^/]+)/(\\d+)/manifests/.+");
+  private static final Pattern MARKER = Pattern.compile("[^/]+/marker(\\.copy)?");
+  private static final int CALLS_BEFORE_SWAP_MAX = 6;
+
+  /** Hears what brokers do with the real store. */
+  public interface Watcher {
+    void written(String key);
+
+    /** The object is gone already. */
+    void deleted(Request request, String key, boolean wasIntact);
+
+    /** The broker has got the response. */
+    void answered(Request request);
+  }
 
   @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
   private record Stored(byte[] bytes, long writtenMs) {}
@@ -51,9 +69,28 @@ public final class SimBucket implements ObjectStore {
   private final ObjectStoreConfig config;
   private final SimClock clock = new SimClock(0, 0);
   private final NavigableMap<String, Stored> objects = new TreeMap<>();
+  private final Map<String, byte[]> rightBytes = new HashMap<>();
 
+  /** The keys whose last change was a fault's. */
+  private final NavigableSet<String> harmed = new TreeSet<>();
+
+  private final List<Watcher> watchers = new ArrayList<>();
+  private final List<Runnable> stuck = new ArrayList<>();
+
+  /** What the brokers reach: the objects, or those of another store. */
+  private NavigableMap<String, Stored> mounted = objects;
+
+  private boolean isSwapped;
+
+  /** Negative unless a swap is due. */
+  private int callsBeforeSwap = -1;
+
+  private String marker = "";
   private double failingShare;
   private int delayMillisMax = 5;
+  private long nanosPerByte;
+  private boolean holdsCopies;
+  private long droppedBeforeNanos;
 
   SimBucket(EventLoop loop, SimRandom random, Violations violations, SegmentChecks ledgers) {
     this.loop = loop;
@@ -68,43 +105,121 @@ public final class SimBucket implements ObjectStore {
             5_000);
   }
 
-  ObjectStoreConfig config() {
+  public ObjectStoreConfig config() {
     return config;
   }
 
+  public void watch(Watcher watcher) {
+    watchers.add(watcher);
+  }
+
+  // ---- faults
+
   /**
    * From now on this share of the calls fails, and a request and its response each take up to this
-   * long.
+   * long. Each byte delays the response further.
    */
-  public void behave(double failingShare, int delayMillisMax) {
+  public void behave(double failingShare, int delayMillisMax, long nanosPerByte) {
     this.failingShare = failingShare;
     this.delayMillisMax = delayMillisMax;
+    this.nanosPerByte = nanosPerByte;
   }
+
+  /** The copies of restores wait while this is on. */
+  public void holdCopies(boolean on) {
+    holdsCopies = on;
+    if (!on) {
+      stuck.forEach(request -> loop.after(delayNanos(), request));
+      stuck.clear();
+    }
+  }
+
+  /** Swaps the store for an empty one, or back. That happens between two calls of a request. */
+  public void swapSoon() {
+    callsBeforeSwap = random.between(0, CALLS_BEFORE_SWAP_MAX);
+  }
+
+  /** Whether the brokers reach another store, or soon will. */
+  public boolean maySwap() {
+    return isSwapped || callsBeforeSwap >= 0;
+  }
+
+  /** Brings the real store back at once. */
+  public void mount() {
+    callsBeforeSwap = -1;
+    isSwapped = false;
+    mounted = objects;
+  }
+
+  /** Removes an object, flips one of its bits, or cuts it short. */
+  public void harm(String key) {
+    Stored before = objects.remove(key);
+    if (before == null) {
+      return;
+    }
+    harmed.add(key);
+    if (isRight(key, before) && random.chance(0.5)) {
+      byte[] bytes = before.bytes().clone();
+      int place = random.below(bytes.length);
+      bytes[place] ^= (byte) (1 << random.below(Byte.SIZE));
+      objects.put(
+          key,
+          new Stored(random.chance(0.3) ? Arrays.copyOf(bytes, place) : bytes, before.writtenMs()));
+    }
+  }
+
+  /** An operator brings back an object, from a version that the store has kept. */
+  public void putBack(String key) {
+    harmed.remove(key);
+    objects.put(key, new Stored(rightBytes(key), clock.wallMillis(loop.nowNanos())));
+  }
+
+  /** No request of the last history arrives any more, and what it has deleted counts as harmed. */
+  public void beginHistory() {
+    droppedBeforeNanos = loop.nowNanos() + 1;
+    rightBytes.keySet().stream().filter(key -> !objects.containsKey(key)).forEach(harmed::add);
+  }
+
+  // ---- what the simulator knows
+
+  /** The keys of the real store that begin so. */
+  public List<String> keys(String prefix) {
+    return List.copyOf(objects.subMap(prefix, prefix + Character.MAX_VALUE).keySet());
+  }
+
+  public boolean isIntact(String key) {
+    return isRight(key, objects.get(key));
+  }
+
+  private boolean isRight(String key, @Nullable Stored stored) {
+    return stored != null && Arrays.equals(stored.bytes(), rightBytes.get(key));
+  }
+
+  /** Whether a fault has harmed a key that begins so, and nobody has written it since. */
+  public boolean isHarmed(String prefix) {
+    String next = harmed.ceiling(prefix);
+    return next != null && next.startsWith(prefix);
+  }
+
+  /** What a key was first written with. */
+  public byte[] rightBytes(String key) {
+    return Objects.requireNonNull(rightBytes.get(key), key);
+  }
+
+  // ---- requests
 
   ObjectRequests requestsOf(SimProcess process) {
     return new ObjectRequests() {
       @Override
-      public <T> CompletableFuture<T> submit(Lane lane, Function<ObjectStore, T> request) {
+      public <T> CompletableFuture<T> submit(Lane lane, Function<ObjectStore, T> calls) {
         CompletableFuture<T> response = new CompletableFuture<>();
-        loop.after(
-            delayNanos(),
-            () -> {
-              CompletableFuture<T> served =
-                  CompletableFuture.supplyAsync(() -> request.apply(SimBucket.this), Runnable::run);
-              if (process.isAlive()) {
-                process.after(
-                    delayNanos(),
-                    () ->
-                        Async.whenDone(
-                            served,
-                            (result, thrown) -> {
-                              boolean unused =
-                                  thrown == null
-                                      ? response.complete(result)
-                                      : response.completeExceptionally(thrown);
-                            }));
-              }
-            });
+        Request request = new Request(process, lane);
+        Runnable serve = () -> request.serve(calls, response);
+        if (lane == Lane.COPIES && holdsCopies) {
+          stuck.add(serve);
+        } else {
+          loop.after(delayNanos(), serve);
+        }
         return response;
       }
     };
@@ -114,115 +229,191 @@ public final class SimBucket implements ObjectStore {
     return random.between(0, delayMillisMax * NANOS_PER_MILLI);
   }
 
-  /** A call that fails may still take effect. */
-  private void call(Runnable effect) {
-    boolean fails = failingShare > 0 && random.chance(failingShare);
-    if (!fails || (failingShare < 1 && random.chance(0.5))) {
-      effect.run();
-    }
-    if (fails) {
-      throw ObjectStoreException.unavailable("it does not answer in time");
-    }
-  }
+  /** One request of a broker. All its calls are served at one moment. */
+  public final class Request implements ObjectStore {
+    private final SimProcess process;
+    private final Lane lane;
+    private final long sentNanos = loop.nowNanos();
+    private final List<String> readWhole = new ArrayList<>();
+    private final List<String> found = new ArrayList<>();
+    private boolean hasListed;
+    private boolean hasMetSwap;
+    private long movedBytes;
 
-  @Override
-  public void put(String key, Content content) {
-    try (InputStream in = content.open()) {
-      byte[] bytes = in.readAllBytes();
-      call(() -> store(key, bytes));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    private Request(SimProcess process, Lane lane) {
+      this.process = process;
+      this.lane = lane;
     }
-  }
 
-  private void store(String key, byte[] bytes) {
-    Stored before = objects.put(key, new Stored(bytes, clock.wallMillis(loop.nowNanos())));
-    if (before != null && !Arrays.equals(before.bytes(), bytes)) {
-      violations.add("G2", "no key is written with two contents", key);
+    public int broker() {
+      return process.id();
     }
-    Matcher segment = SEGMENT.matcher(key);
-    if (segment.matches()) {
-      ledgers.of(Long.parseLong(segment.group(1))).uploaded(segment.group(2));
+
+    public Lane lane() {
+      return lane;
     }
-    Matcher manifest = MANIFEST.matcher(key);
-    if (manifest.matches()) {
-      checkManifest(manifest.group(1), Long.parseLong(manifest.group(2)));
+
+    public long sentNanos() {
+      return sentNanos;
     }
-  }
 
-  private Stored stored(String key) {
-    call(() -> {});
-    Stored found = objects.get(key);
-    if (found == null) {
-      throw ObjectStoreException.notFound(key);
+    /** The keys that it has read whole and intact. */
+    public List<String> readWhole() {
+      return readWhole;
     }
-    return found;
-  }
 
-  @Override
-  public byte[] get(String key, long position, int length) {
-    byte[] bytes = stored(key).bytes();
-    if (position + length > bytes.length) {
-      throw ObjectStoreException.damaged(key, "it is too short");
+    /** The keys of which it has read anything. */
+    public List<String> found() {
+      return found;
     }
-    return Arrays.copyOfRange(bytes, (int) position, (int) position + length);
-  }
 
-  @Override
-  public void copy(String fromKey, String toKey) {
-    byte[] bytes = stored(fromKey).bytes();
-    call(() -> store(toKey, bytes));
-  }
-
-  @Override
-  public List<Item> list(String folder) {
-    call(() -> {});
-    return objects.subMap(folder, folder + Character.MAX_VALUE).entrySet().stream()
-        .map(
-            object -> {
-              String name = object.getKey().substring(folder.length());
-              return name.contains("/")
-                  ? new Item(name.substring(0, name.indexOf('/') + 1), 0, 0)
-                  : new Item(name, object.getValue().bytes().length, object.getValue().writtenMs());
-            })
-        .distinct()
-        .toList();
-  }
-
-  @Override
-  public void delete(String key) {
-    call(
-        () -> {
-          Matcher segment = SEGMENT.matcher(key);
-          if (objects.remove(key) != null && segment.matches()) {
-            long groupId = Long.parseLong(segment.group(1));
-            ledgers.of(groupId).swept(segment.group(2));
-            checkManifest(key.substring(0, key.indexOf('/')), groupId);
-          }
-        });
-  }
-
-  /** A partition's newest manifest, read without faults. */
-  public TieringRules.Manifest manifest(String clusterId, long groupId) {
-    double share = failingShare;
-    failingShare = 0;
-    try {
-      return Backups.manifest(this, new ObjectKeys(clusterId), groupId, "");
-    } finally {
-      failingShare = share;
+    public boolean hasListed() {
+      return hasListed;
     }
-  }
 
-  private void checkManifest(String clusterId, long groupId) {
-    TieringRules.Manifest newest = manifest(clusterId, groupId);
-    for (Segment segment : newest.list().uploadedPart().segments()) {
-      if (segment.getSource().isEmpty()
-          && !objects.containsKey(newest.keys().segment(groupId, segment))) {
-        violations.add(
-            "G1",
-            "the newest manifest can be restored",
-            newest.key() + " lacks " + segment.getName());
+    private <T> void serve(Function<ObjectStore, T> calls, CompletableFuture<T> response) {
+      if (sentNanos < droppedBeforeNanos && !process.isAlive()) {
+        return;
       }
+      CompletableFuture<T> served =
+          CompletableFuture.supplyAsync(() -> calls.apply(this), Runnable::run);
+      if (process.isAlive()) {
+        process.after(
+            delayNanos() + movedBytes * nanosPerByte,
+            () -> {
+              watchers.forEach(watcher -> watcher.answered(this));
+              Async.whenDone(
+                  served,
+                  (result, thrown) -> {
+                    boolean unused =
+                        thrown == null
+                            ? response.complete(result)
+                            : response.completeExceptionally(thrown);
+                  });
+            });
+      }
+    }
+
+    /** A call that fails may still take effect. */
+    private void call(Runnable effect) {
+      if (callsBeforeSwap >= 0 && callsBeforeSwap-- == 0) {
+        hasMetSwap = true;
+        isSwapped = !isSwapped;
+        mounted = isSwapped ? new TreeMap<>() : objects;
+      }
+      boolean fails = failingShare > 0 && random.chance(failingShare);
+      if (!fails || (failingShare < 1 && random.chance(0.5))) {
+        effect.run();
+      }
+      if (fails) {
+        throw ObjectStoreException.unavailable("it does not answer in time");
+      }
+    }
+
+    @Override
+    public void put(String key, Content content) {
+      try (InputStream in = content.open()) {
+        byte[] bytes = in.readAllBytes();
+        movedBytes += bytes.length;
+        call(() -> store(key, bytes, bytes));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private void store(String key, byte[] bytes, byte[] right) {
+      boolean isMarker = MARKER.matcher(key).matches();
+      marker = isMarker ? key.replace(ObjectKeys.COPY, "") : marker;
+      boolean isMarked =
+          mounted.containsKey(marker) || mounted.containsKey(marker + ObjectKeys.COPY);
+      if (!hasMetSwap && (isMarker ? isSwapped : !isMarked && !key.contains("/probe-"))) {
+        violations.add("G1", "a store without the marker gets no uploads", key);
+      }
+      Stored stored = new Stored(bytes, clock.wallMillis(loop.nowNanos()));
+      Stored before = mounted.put(key, stored);
+      if (isSwapped) {
+        return;
+      }
+      if (!Arrays.equals(right, rightBytes.computeIfAbsent(key, unused -> right))) {
+        violations.add("G2", "no key is written with two contents", key);
+      } else if (isRight(key, stored)) {
+        harmed.remove(key);
+      } else if (isMarker && !isRight(key, before)) {
+        // A damaged marker still marks its store.
+        harmed.add(key);
+      } else {
+        violations.add("G13", "no damaged object is copied", key);
+      }
+      Matcher segment = SEGMENT.matcher(key);
+      if (segment.matches()) {
+        ledgers.of(Long.parseLong(segment.group(1))).uploaded(segment.group(2));
+      }
+      watchers.forEach(watcher -> watcher.written(key));
+    }
+
+    private Stored stored(String key) {
+      Stored stored = mounted.get(key);
+      if (stored == null) {
+        throw ObjectStoreException.notFound(key);
+      }
+      return stored;
+    }
+
+    @Override
+    public byte[] get(String key, long position, int length) {
+      call(() -> {});
+      Stored stored = stored(key);
+      if (position + length > stored.bytes().length) {
+        throw ObjectStoreException.damaged(key, "it is too short");
+      }
+      movedBytes += length;
+      found.add(key);
+      if (length == stored.bytes().length && isRight(key, stored)) {
+        readWhole.add(key);
+      }
+      return Arrays.copyOfRange(stored.bytes(), (int) position, (int) position + length);
+    }
+
+    @Override
+    public void copy(String fromKey, String toKey) {
+      call(
+          () -> {
+            byte[] bytes = stored(fromKey).bytes();
+            store(toKey, bytes, isSwapped ? bytes : rightBytes(fromKey));
+          });
+    }
+
+    @Override
+    public List<Item> list(String folder) {
+      call(() -> {});
+      hasListed = true;
+      return mounted.subMap(folder, folder + Character.MAX_VALUE).entrySet().stream()
+          .map(
+              object -> {
+                String name = object.getKey().substring(folder.length());
+                Stored stored = object.getValue();
+                return name.contains("/")
+                    ? new Item(name.substring(0, name.indexOf('/') + 1), 0, 0)
+                    : new Item(name, stored.bytes().length, stored.writtenMs());
+              })
+          .distinct()
+          .toList();
+    }
+
+    @Override
+    public void delete(String key) {
+      call(
+          () -> {
+            Stored removed = mounted.remove(key);
+            if (removed == null || isSwapped) {
+              return;
+            }
+            Matcher segment = SEGMENT.matcher(key);
+            if (segment.matches()) {
+              ledgers.of(Long.parseLong(segment.group(1))).swept(segment.group(2));
+            }
+            watchers.forEach(watcher -> watcher.deleted(this, key, isRight(key, removed)));
+          });
     }
   }
 }

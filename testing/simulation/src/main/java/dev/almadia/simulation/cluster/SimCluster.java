@@ -25,6 +25,7 @@ import dev.almadia.simulation.net.SimNetwork;
 import io.grpc.ManagedChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -191,6 +192,19 @@ public final class SimCluster {
       }
     }
     return newest;
+  }
+
+  /**
+   * Puts the disks of all brokers back to copies of one moment, and starts the brokers. {@link
+   * Invariants} knows one history only, so its checks end.
+   */
+  public void putBack(Map<Integer, SimDisk.Backup> disks) {
+    world.invariants().end();
+    disks.keySet().forEach(id -> broker(id).kill(false));
+    disks.forEach((id, copy) -> broker(id).disk().putBack(copy));
+    world.bucket().beginHistory();
+    newest = MetadataImage.EMPTY;
+    disks.keySet().forEach(id -> broker(id).start());
   }
 
   /** Asks the metadata leader to pause leader balancing. Returns whether it is paused. */

@@ -28,7 +28,7 @@ public final class SimSegments implements SegmentFiles {
   public interface Watcher {
     void finished(long groupId, String name, byte[] bytes);
 
-    void deleted(long groupId, String name);
+    void deleted(long groupId, String name, byte[] bytes);
   }
 
   /** The name of a file. */
@@ -116,7 +116,7 @@ public final class SimSegments implements SegmentFiles {
     if (content != null) {
       bytes -= content.length;
       deleted.put(new Name(groupId, name), content);
-      watchers.forEach(watcher -> watcher.deleted(groupId, name));
+      watchers.forEach(watcher -> watcher.deleted(groupId, name, content));
     }
   }
 

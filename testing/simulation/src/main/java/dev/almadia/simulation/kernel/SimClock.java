@@ -14,6 +14,7 @@ public final class SimClock {
   private final int driftPpm;
   private final long startNanos;
   private long wallOffsetMillis;
+  private boolean hasJumped;
 
   /**
    * Clocks of a machine.
@@ -44,5 +45,10 @@ public final class SimClock {
   /** The wall clock jumps, forward or back. */
   public void jumpMillis(long millis) {
     wallOffsetMillis += millis;
+    hasJumped = true;
+  }
+
+  public boolean hasJumped() {
+    return hasJumped;
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.run;
 
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.history.History;
 import dev.almadia.history.check.Anomaly;
 import dev.almadia.history.check.Checks;
@@ -91,6 +92,7 @@ public final class Simulator implements SeedRunner {
       workloads = scenario.workloads().stream().map(kind -> kind.under(plan.kinds())).toList();
       load.bufferedShare = scenario.bufferedShare(plan);
       cluster = new SimCluster(random, made, traceReader);
+      cluster.brokers().forEach(broker -> broker.limitFeatureLevel(scenario.featureLevel()));
       if (scenario.retentionMillis() > 0) {
         setWrong(shape.victims(), random.split("clocks"));
       }
@@ -98,6 +100,9 @@ public final class Simulator implements SeedRunner {
       faults = new FaultRunner(cluster, chance, shape, plan, spec.droppedFaults());
       options =
           made
+              + (scenario.featureLevel() < FeatureLevels.NEWEST
+                  ? " level=" + scenario.featureLevel()
+                  : "")
               + " "
               + load
               + workloads.stream().map(Workload.Kind::describe).collect(Collectors.joining())
@@ -179,6 +184,9 @@ public final class Simulator implements SeedRunner {
       givesBack(healthy);
       if (cluster.world().violations().first() == null) {
         judge(history);
+      }
+      if (cluster.world().violations().first() == null && faults.isAllHealed()) {
+        workload.afterVerdict();
       }
     }
 

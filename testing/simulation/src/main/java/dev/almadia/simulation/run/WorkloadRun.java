@@ -356,6 +356,11 @@ public final class WorkloadRun {
     return history;
   }
 
+  /** See {@link Workload#afterVerdict}. */
+  public void afterVerdict() {
+    workloads.forEach(Workload::afterVerdict);
+  }
+
   private boolean drainGroups(List<KnownTopic> topics, List<Integer> healthy, long millisMax) {
     List<GroupDrain> drains =
         groups.stream()

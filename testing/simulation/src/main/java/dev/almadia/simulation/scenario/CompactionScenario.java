@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.scenario;
 
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.simulation.fault.Intensity;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Consumers;
@@ -9,6 +10,7 @@ import dev.almadia.simulation.workload.compaction.CompactionWorkload;
 import dev.almadia.simulation.workload.kafka.KafkaTransactionWorkload;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Draws the variants of the scenarios that may compact a topic. Each takes the faults of another
@@ -32,34 +34,46 @@ final class CompactionScenario {
           "backups",
           "calm");
 
+  private static final List<String> TIERED_BASES =
+      Stream.concat(BASES.stream(), Stream.of("clocks", "wrong-clocks", "slow", "calm")).toList();
+
   private CompactionScenario() {}
 
   static Scenario draw(Scenario scenario, SimRandom seed) {
     return draw(
         scenario,
         seed,
+        BASES,
         losesDisks ->
             (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks, false));
   }
 
-  /** The same variants with an object store. */
+  /** The same variants with an object store, and some more. Some have no epochs yet. */
   static Scenario drawTiered(Scenario scenario, SimRandom seed) {
-    return draw(
-        scenario,
-        seed,
-        losesDisks ->
-            (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks, true));
+    Scenario variant =
+        draw(
+            scenario,
+            seed,
+            TIERED_BASES,
+            losesDisks ->
+                (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks, true));
+    return seed.split("level").chance(0.25)
+        ? variant.withFeatureLevel(Feature.OBJECT_STORE.level())
+        : variant;
   }
 
   /** The same variants with Kafka's transactions. */
   static Scenario drawTransactional(Scenario scenario, SimRandom seed) {
-    return draw(scenario, seed, losesDisks -> KafkaTransactionWorkload::start);
+    return draw(scenario, seed, BASES, losesDisks -> KafkaTransactionWorkload::start);
   }
 
   private static Scenario draw(
-      Scenario scenario, SimRandom seed, Function<Boolean, Workload.Kind> workload) {
+      Scenario scenario,
+      SimRandom seed,
+      List<String> bases,
+      Function<Boolean, Workload.Kind> workload) {
     SimRandom random = seed.split("variant");
-    Scenario base = Scenarios.named(random.pick(BASES));
+    Scenario base = Scenarios.named(random.pick(bases));
     ClusterHints hints = base.hints();
     boolean losesDisks = hints.members();
     Scenario variant =

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.scenario;
 
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.simulation.cluster.ClusterOptions;
 import dev.almadia.simulation.fault.FaultKind;
 import dev.almadia.simulation.fault.FaultPlan;
@@ -43,6 +44,7 @@ public final class Scenario {
   private Resenders resendersMax = Resenders.NONE;
   private Consumers consumersMax = Consumers.NONE;
   private long retentionMillis;
+  private int featureLevel = FeatureLevels.NEWEST;
   private BiFunction<Scenario, SimRandom, Scenario> variants = (scenario, random) -> scenario;
 
   private Scenario(String name, String text, List<FaultKind> kinds) {
@@ -128,6 +130,11 @@ public final class Scenario {
     return this;
   }
 
+  Scenario withFeatureLevel(int level) {
+    featureLevel = level;
+    return this;
+  }
+
   /** Each seed runs the variant that this function draws. */
   Scenario withVariants(BiFunction<Scenario, SimRandom, Scenario> draw) {
     variants = draw;
@@ -163,6 +170,10 @@ public final class Scenario {
   /** The retention of topics; 0 for the default. */
   public long retentionMillis() {
     return retentionMillis;
+  }
+
+  public int featureLevel() {
+    return featureLevel;
   }
 
   /** Whether transactional clients run with every seed. */

@@ -234,7 +234,7 @@ public final class Scenarios {
               .withVariants(CompactionScenario::draw),
           Scenario.of(
                   "tiering",
-                  "a topic uploads its segments to an object store that stalls and fails, and is restored from it",
+                  "a topic is kept in an object store that fails, loses objects and is swapped; it is restored, and disks are put back",
                   MIX)
               .withRolls(1)
               .withVariants(CompactionScenario::drawTiered),

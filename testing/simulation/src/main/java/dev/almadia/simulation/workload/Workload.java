@@ -45,4 +45,7 @@ public interface Workload {
    * records.
    */
   default void checkLeftovers(SimCluster cluster) {}
+
+  /** Goes on after the run was judged, if all brokers are healed. It may destroy anything. */
+  default void afterVerdict() {}
 }

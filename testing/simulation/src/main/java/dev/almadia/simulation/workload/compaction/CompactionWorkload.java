@@ -54,7 +54,8 @@ public final class CompactionWorkload implements Workload {
   private final List<TableReader> readers = new ArrayList<>();
   private final Set<String> flipped = new HashSet<>();
   private final TopicConfig config;
-  private final @Nullable Tiers tiers;
+  private final boolean isTiered;
+  private @Nullable Tiers tiers;
 
   private CompactionWorkload(ClientWorld world, SimCluster cluster, boolean isTiered) {
     this.cluster = cluster;
@@ -69,7 +70,7 @@ public final class CompactionWorkload implements Workload {
             .setCompactionDeletesMs(random.pick(List.of(0L, 0L, 2_000L)))
             .setRetentionRecords(random.pick(List.of(-1L, -1L, -1L, 100L)))
             .build();
-    this.tiers = isTiered ? new Tiers(world, cluster, tables) : null;
+    this.isTiered = isTiered;
   }
 
   /**
@@ -101,8 +102,8 @@ public final class CompactionWorkload implements Workload {
       // The operator switches it on later, for segments without a key index.
       topic.getConfigBuilder().clearCompaction();
     }
-    if (tiers != null) {
-      topic.getConfigBuilder().mergeFrom(tiers.config());
+    if (isTiered) {
+      topic.getConfigBuilder().mergeFrom(Tiers.config(random));
     }
     if (cluster.image().topic(Table.TOPIC) == null) {
       caller.call(
@@ -136,7 +137,8 @@ public final class CompactionWorkload implements Workload {
       new Pace(caller, 300, () -> random.pick(cluster.brokers()).speed().delayNextRead(2_500))
           .start();
     }
-    if (tiers != null) {
+    if (isTiered) {
+      tiers = new Tiers(world, cluster, tables);
       tiers.start();
     }
     if (flipsBits) {
@@ -255,12 +257,20 @@ public final class CompactionWorkload implements Workload {
 
   @Override
   public boolean settle(List<Integer> healthy) {
-    return await(
+    return (tiers == null || tiers.heal(healthy))
+        && await(
             "a compacted topic can be read to its end",
             () -> readers.stream().allMatch(TableReader::isDone))
         && tables.stream()
             .allMatch(table -> compacts(table, healthy) && repairs(table, healthy) && table.judge())
-        && (tiers == null || tiers.settle());
+        && (tiers == null || tiers.settle(healthy));
+  }
+
+  @Override
+  public void afterVerdict() {
+    if (tiers != null) {
+      tiers.branch();
+    }
   }
 
   /** Repeats a call at healthy brokers until its answer is right. */
