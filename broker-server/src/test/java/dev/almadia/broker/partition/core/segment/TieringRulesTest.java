@@ -83,6 +83,21 @@ class TieringRulesTest {
   }
 
   @Test
+  void restoresFromDifferentManifestsShareNoNameEvenWithoutEpochs() {
+    assertThat(adoptedNames("one")).doesNotContainAnyElementsOf(adoptedNames("other"));
+  }
+
+  private static List<String> adoptedNames(String key) {
+    var manifest = new TieringRules.Manifest(new ObjectKeys("old"), 1, key, list(1, 2, "a", "b"));
+    return TieringRules.adoption(SegmentList.EMPTY, 1, 0, manifest, 2)
+        .getAdoption()
+        .getSegmentsList()
+        .stream()
+        .map(Segment::getName)
+        .toList();
+  }
+
+  @Test
   void theStricterLocalLimitCountsAndALowDiskFreesOneFile() {
     List<Segment> held = list(1, 3, "1-0-a", "1-1-b", "1-2-c").segments();
     TopicConfig.Builder config =
