@@ -32,6 +32,8 @@ final class TieringWorkload implements Workload {
           .setTiering(Tiering.TIERING_ON)
           .setTieringLagMs(2_000)
           .setLocalRetentionTimeMs(1)
+          // By time alone, a record that was written under a wrong clock stays for up to an hour.
+          .setLocalRetentionBytes(1)
           .build();
 
   private static final String STORE_READS = "reads from the store";
