@@ -180,15 +180,19 @@ final class CatalogShelf {
             .toList();
     return old.isEmpty() && deleted.isEmpty()
         ? CompletableFuture.completedFuture(Ok.OK)
-        : bucket.run(
-            Lane.SWEEPS,
-            store -> {
-              int unused = deleteFolders(store, deleted);
-              for (Document catalog : old) {
-                Documents.delete(store, catalog);
-                trusted.remove(catalog.key());
-              }
-            });
+        : bucket
+            .run(
+                Lane.SWEEPS,
+                store -> {
+                  int unused = deleteFolders(store, deleted);
+                  old.forEach(catalog -> Documents.delete(store, catalog));
+                })
+            .thenApply(
+                ok -> {
+                  // Only now is it known that the deletions have reached the right store.
+                  old.forEach(catalog -> trusted.remove(catalog.key()));
+                  return ok;
+                });
   }
 
   /** Deletes the catalogs and folders of other histories, as an operator has decided. */

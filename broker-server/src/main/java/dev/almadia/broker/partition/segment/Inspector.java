@@ -44,6 +44,9 @@ final class Inspector {
   /** The manifests without an epoch that are known to be of this history. */
   private final Set<String> own = new HashSet<>();
 
+  /** Those that this leader has noted as foreign. A listing may be older than the note. */
+  private final Set<String> noted = new HashSet<>();
+
   private int foreignCount;
 
   Inspector(SegmentWork work, Partition partition, long term) {
@@ -150,8 +153,17 @@ final class Inspector {
               }
               return confirmLeadership()
                   .thenCompose(
-                      ok -> bucket.run(Lane.UPKEEP, store -> Documents.note(store, manifest)));
+                      ok -> {
+                        noted.add(manifest.name());
+                        return bucket.run(Lane.UPKEEP, store -> Documents.note(store, manifest));
+                      });
             });
+  }
+
+  /** A sweep may have deleted and forgotten an own manifest since the listing. */
+  private boolean isOwnWithoutEpoch(Document manifest) {
+    return own.contains(manifest.name())
+        || (!manifest.isNoted() && !noted.contains(manifest.name()));
   }
 
   private CompletableFuture<Inspection> sort(Listing listing) {
@@ -163,7 +175,7 @@ final class Inspector {
                     one ->
                         one.parsed().hasEpoch()
                             ? one.parsed().isIn(list.lineage())
-                            : own.contains(one.name())));
+                            : isOwnWithoutEpoch(one)));
     Set<String> listed =
         list.segments().stream()
             .map(segment -> segment.getName() + ObjectKeys.SEGMENT)

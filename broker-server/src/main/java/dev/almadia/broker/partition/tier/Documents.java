@@ -147,7 +147,9 @@ public final class Documents {
 
   /** The note goes last, so that what is left of a foreign document stays foreign. */
   public static void delete(ObjectStore store, Document document) {
-    document.copies().forEach(copy -> store.delete(document.folder() + copy.name()));
+    // A repair may have added a copy since the listing.
+    store.delete(document.key());
+    store.delete(document.key() + ObjectKeys.COPY);
     if (document.isNoted()) {
       store.delete(document.key() + ObjectKeys.NOTE);
     }
