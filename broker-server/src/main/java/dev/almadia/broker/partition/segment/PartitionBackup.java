@@ -120,6 +120,8 @@ final class PartitionBackup {
     }
     if (sweeping.isFree() && sweep.isDue() && !broker.isCutOff()) {
       sweeping.start(sweep.run(), bucket.config().keepMs());
+    } else if (sweeping.isFree()) {
+      sweeping.clearProblem();
     }
     if (scrubbing.isFree() && scrub.isDue()) {
       scrubbing.start(scrub.run(this::inspect), 0);
