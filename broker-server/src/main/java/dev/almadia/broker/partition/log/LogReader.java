@@ -220,12 +220,19 @@ final class LogReader {
     return found == 0 ? next : Math.min(found, next);
   }
 
-  /**
-   * A term that ended in a segment is taken to end with the segments, which truncates no reader.
-   */
+  /** Restored batches have the terms of their source, so they count as older than any term. */
   long endOfTerm(GroupView view, SegmentList list, long term) {
-    long endOffset =
-        Math.max(view.logStartOffset(), Math.min(list.endOffset(), view.highWatermark()));
+    long startOffset = Math.max(view.logStartOffset(), list.state().getRestore().getEndOffset());
+    long endOffset = endOfTermInLog(view, term);
+    if (endOffset == 0 && startOffset < list.endOffset()) {
+      endOffset = segments.endOfTerm(list, term, startOffset);
+    }
+    return Math.min(view.highWatermark(), Math.max(startOffset, endOffset));
+  }
+
+  /** 0 if the log has no entry of this term or an earlier one. */
+  private long endOfTermInLog(GroupView view, long term) {
+    long endOffset = 0;
     long low = view.firstIndex();
     long high = view.commitIndex();
     while (low <= high) {

@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.log;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import java.util.ArrayList;
@@ -61,12 +62,9 @@ public final class LogSizes {
     // If the pool is full, readers come first, and the sizes stay as they are.
     return context
         .readPool()
-        .supply(
-            () -> {
-              measure(missing);
-              return known(raftGroups);
-            })
-        .exceptionally(full -> known(raftGroups));
+        .supply(() -> measure(missing))
+        .thenCompose(refined -> refined)
+        .handle((ok, full) -> known(raftGroups));
   }
 
   private List<Long> missing(Collection<Long> raftGroups) {
@@ -84,7 +82,8 @@ public final class LogSizes {
     return missing;
   }
 
-  private void measure(List<Long> raftGroups) {
+  /** The future ends when the sizes that need the object store are known too. */
+  private CompletableFuture<?> measure(List<Long> raftGroups) {
     Map<Long, Size> measured = new TreeMap<>();
     for (long raftGroup : raftGroups) {
       try {
@@ -101,6 +100,29 @@ public final class LogSizes {
       }
       sizes.putAll(measured);
     }
+    ReadPool lane = context.readPool().newLane();
+    return CompletableFuture.allOf(
+        measured.entrySet().stream()
+            .map(one -> refine(lane, one.getKey(), one.getValue().bytes()))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletableFuture<?> refine(ReadPool lane, long raftGroup, long estimate) {
+    GroupView view = context.raft().view(raftGroup);
+    if (view == null
+        || raftGroup < MetadataImage.FIRST_PARTITION_RAFT_GROUP
+        || !partitions.get(raftGroup).trims().startsInObject(view)) {
+      return CompletableFuture.completedFuture(estimate);
+    }
+    Partition partition = partitions.get(raftGroup);
+    return partition
+        .refine(lane, estimate, () -> partition.trims().exactKeptBytes(view))
+        .thenAccept(
+            bytes -> {
+              synchronized (sizes) {
+                sizes.put(raftGroup, new Size(bytes, context.nanoTime()));
+              }
+            });
   }
 
   /** The size is exact for partitions, and the store's estimate for other Raft groups. */

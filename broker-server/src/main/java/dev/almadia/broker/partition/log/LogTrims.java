@@ -14,12 +14,14 @@ import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.StoreException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,10 +44,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A partition with segments is trimmed in the same two steps. Its log is <i>cut</i> behind the
  * listed records, which stay readable.
+ *
+ * <p>Retention must not depend on the object store, so it takes a segment that is only there for
+ * one batch. Requests are exact: they read the at most two segments that their trim would cut.
  */
 public final class LogTrims {
   /** The clock skew between leaders stays below this. */
   private static final long FUTURE_MS_MIN = 1000;
+
+  private static final Predicate<Segment> NO_SEGMENT = segment -> false;
 
   /**
    * The first batch of a log.
@@ -75,6 +82,12 @@ public final class LogTrims {
 
   // Written on the read pool, read by any thread. It is stale once the log's start has moved.
   private volatile @Nullable First cached;
+
+  /** The bytes that trims have removed from a segment, when the log started at an offset. */
+  private record Trimmed(long startOffset, String segment, long bytes) {}
+
+  // Written and read on the read pool. It spares reads of the object store.
+  private volatile @Nullable Trimmed trimmed;
 
   LogTrims(
       LocalPartitions shared,
@@ -159,10 +172,24 @@ public final class LogTrims {
    * view.
    */
   public PartitionLog log(GroupView view) {
-    return of(view, segments.list(), AppendTimeBounds.ITSELF);
+    return of(view, segments.list(), AppendTimeBounds.ITSELF, NO_SEGMENT);
   }
 
-  private PartitionLog of(GroupView view, SegmentList list, AppendTimeBounds timeBounds) {
+  /** The same, for an exact trim before an offset. Its look-ups may throw NotLoaded. */
+  public PartitionLog log(GroupView view, long beforeOffset) {
+    return of(
+        view,
+        segments.list(),
+        AppendTimeBounds.ITSELF,
+        segment -> cuts(view.logStartOffset(), segment) || cuts(beforeOffset, segment));
+  }
+
+  private static boolean cuts(long offset, Segment segment) {
+    return segment.getFirstOffset() < offset && offset < segment.getEndOffset();
+  }
+
+  private PartitionLog of(
+      GroupView view, SegmentList list, AppendTimeBounds timeBounds, Predicate<Segment> mayLoad) {
     long last = Math.min(view.appliedIndex(), view.durableIndex());
     long end;
     if (last < view.firstIndex()) {
@@ -177,12 +204,12 @@ public final class LogTrims {
         last,
         view.logStartOffset(),
         Math.max(end, list.endOffset()),
-        offset -> timeBounds.of(batchAt(list, offset)));
+        offset -> timeBounds.of(batchAt(list, offset, mayLoad)));
   }
 
-  private LoggedBatch batchAt(SegmentList list, long offset) {
+  private LoggedBatch batchAt(SegmentList list, long offset, Predicate<Segment> mayLoad) {
     return offset < list.endOffset()
-        ? segments.batchAt(list, offset)
+        ? segments.batchAt(list, offset, mayLoad)
         : unrolledPart(list, entryAt(offset));
   }
 
@@ -256,13 +283,15 @@ public final class LogTrims {
   }
 
   private LoggedBatch readFirst(GroupView view, SegmentList list) {
-    PartitionLog log = of(view, list, AppendTimeBounds.ITSELF);
+    PartitionLog log = of(view, list, AppendTimeBounds.ITSELF, NO_SEGMENT);
     long offset = unrolledOffset(view, list);
     boolean isListed = offset > view.logStartOffset();
     Entry entry = isListed && offset >= log.endOffset() ? null : entryAt(offset);
     LoggedBatch unrolled = entry == null ? null : unrolledPart(list, entry);
     LoggedBatch found =
-        isListed || unrolled == null ? segments.batchAt(list, view.logStartOffset()) : unrolled;
+        isListed || unrolled == null
+            ? segments.batchAt(list, view.logStartOffset(), NO_SEGMENT)
+            : unrolled;
     if (log.isEmpty()) {
       return found; // it is not on this disk yet
     }
@@ -286,7 +315,8 @@ public final class LogTrims {
   }
 
   /**
-   * Bytes of the batches that are kept, as retention counts them. Read pool only.
+   * Bytes of the batches that are kept, as retention counts them. It needs no object, so it may
+   * count too many if {@link #startsInObject}. Read pool only.
    *
    * @throws StoreException if the start of the log cannot be read
    */
@@ -295,16 +325,84 @@ public final class LogTrims {
     return first == null ? 0 : Math.max(0, machine.loggedBytes() - first.startBytes());
   }
 
-  /** Finds the trim point of a led partition for these limits. Read pool only. */
+  /** Whether the log starts inside a segment that is only in the object store. */
+  boolean startsInObject(GroupView view) {
+    SegmentList list = segments.list();
+    long offset = view.logStartOffset();
+    return list.isUploaded(offset)
+        && cuts(offset, list.segments().get(list.numberOf(offset)))
+        && segments.isOnlyUploaded(offset);
+  }
+
+  /** As {@link #keptBytes}, and exact. It may throw NotLoaded. */
+  long exactKeptBytes(GroupView view) {
+    SegmentList list = segments.list();
+    long offset = view.logStartOffset();
+    if (offset >= list.endOffset()) {
+      return keptBytes(view);
+    }
+    int number = list.numberOf(offset);
+    Segment segment = list.segments().get(number);
+    Trimmed known = trimmed;
+    if (known == null
+        || known.startOffset() != offset
+        || !known.segment().equals(segment.getName())) {
+      long startBytes = segments.batchAt(list, offset, any -> true).startBytes();
+      known = new Trimmed(offset, segment.getName(), startBytes - list.startBytes(number));
+      trimmed = segments.isLost(segment) ? null : known;
+    }
+    return Math.max(0, machine.loggedBytes() - list.startBytes(number) - known.bytes());
+  }
+
+  /**
+   * Finds the trim point of a led partition for these limits, without any object. Read pool only.
+   */
   public TrimPoint beyond(GroupView view, RetentionLimits limits, RetentionHold hold) {
-    // Reading the first batch also finds the bounds on the append times of the later ones.
-    LoggedBatch unused = first(view);
-    First known = cached;
-    AppendTimeBounds timeBounds = known == null ? AppendTimeBounds.ITSELF : known.timeBounds();
+    AppendTimeBounds timeBounds = timeBounds(view);
     return segments.withList(
         list ->
             TrimPoint.beyond(
-                stablePart(of(view, list, timeBounds)), limits, end(view, limits), hold));
+                stablePart(of(view, list, timeBounds, NO_SEGMENT)),
+                limits,
+                end(view, limits),
+                hold));
+  }
+
+  /** Finds exactly what is beyond these limits. It may throw NotLoaded. Read pool only. */
+  public TrimPoint preview(GroupView view, RetentionLimits limits) {
+    TrimPoint whole = beyond(view, limits, RetentionHold.NONE);
+    AppendTimeBounds timeBounds = timeBounds(view);
+    RetentionLimits.LogEnd end = end(view, limits);
+    return segments.withList(
+        list -> {
+          int number = list.numberOf(whole.startOffset());
+          Segment edge =
+              number < list.uploadedCount()
+                      && limits.isOutside(timeBounds.of(startOf(list, number)), end)
+                  ? list.segments().get(number)
+                  : null;
+          Predicate<Segment> mayLoad =
+              segment ->
+                  segment.equals(edge)
+                      || (!whole.isNothing() && cuts(view.logStartOffset(), segment));
+          return TrimPoint.beyond(
+              stablePart(of(view, list, timeBounds, mayLoad)), limits, end, RetentionHold.NONE);
+        });
+  }
+
+  /** The least that a segment's first batch can be. If limits keep it, they keep all. */
+  private static LoggedBatch startOf(SegmentList list, int number) {
+    Segment segment = list.segments().get(number);
+    long offset = segment.getFirstOffset();
+    long bytes = list.startBytes(number);
+    return new LoggedBatch(1, offset, offset + 1, segment.getFirstAppendMs(), bytes, bytes);
+  }
+
+  private AppendTimeBounds timeBounds(GroupView view) {
+    // Reading the first batch also finds the bounds on the append times of the later ones.
+    LoggedBatch unused = first(view);
+    First known = cached;
+    return known == null ? AppendTimeBounds.ITSELF : known.timeBounds();
   }
 
   /** Retention stops at the oldest open Kafka transaction. */

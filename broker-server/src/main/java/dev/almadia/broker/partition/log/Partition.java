@@ -25,6 +25,7 @@ import dev.almadia.internal.v1.PartitionOpening;
 import dev.almadia.internal.v1.PartitionToSeal;
 import dev.almadia.internal.v1.SealPartitionsRequest;
 import dev.almadia.internal.v1.SealedPartition;
+import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import io.grpc.Context;
@@ -51,6 +52,9 @@ public final class Partition {
   private static final Logger LOG = LoggerFactory.getLogger(Partition.class);
 
   private static final long HIDDEN_PAGE_BYTES = 16 << 10;
+
+  /** A report waits this long for the object store. Its caller waits two seconds. */
+  private static final long REFINE_MS = 1000;
 
   final PartitionMachine machine;
   private final LocalPartitions shared;
@@ -177,6 +181,16 @@ public final class Partition {
         });
   }
 
+  /**
+   * Replaces a report's estimate by a figure that needs the object store. Reports matter most while
+   * that fails, so the estimate stands if the store does not answer soon.
+   */
+  public <T> CompletableFuture<T> refine(ReadPool pool, T estimate, Supplier<T> exact) {
+    return read(pool, exact)
+        .exceptionally(thrown -> estimate)
+        .applyToEither(Async.pause(broker, REFINE_MS).thenApply(over -> estimate), best -> best);
+  }
+
   /** The client's error for a failed read of the store. */
   public BrokerError errorOf(StoreException failure) {
     // The damage was logged when it was reported; retrying readers would flood the log.
@@ -228,7 +242,12 @@ public final class Partition {
 
   /** The highest timestamp that was ever committed, even if its record was trimmed. Blocks. */
   public long highestTimestampMs(GroupView view) {
-    return reader.entries(view, view.commitIndex(), 1).get(0).header().maxTimestampMs();
+    // The log's headers do not know the records of a restore.
+    return segments.list().segments().stream()
+        .mapToLong(Segment::getHighestTimestampMs)
+        .reduce(
+            reader.entries(view, view.commitIndex(), 1).get(0).header().maxTimestampMs(),
+            Math::max);
   }
 
   /** The first offset of a term above this one; the high watermark if there is none. Blocks. */
@@ -257,12 +276,21 @@ public final class Partition {
 
   /** Measures the records from an offset on, which must be readable. Blocks. */
   public Backlog backlog(GroupView view, long offset) {
+    return backlog(view, offset, true);
+  }
+
+  /** As {@link #backlog}, but it reads no object. It is exact unless the offset is only in one. */
+  public Backlog estimatedBacklog(GroupView view, long offset) {
+    return backlog(view, offset, false);
+  }
+
+  private Backlog backlog(GroupView view, long offset, boolean mayLoad) {
     return segments.withList(
         list ->
             Backlog.of(
                 offset >= list.endOffset()
                     ? Backlog.batchAt(view, offset, reader)
-                    : segments.batchAt(list, offset),
+                    : segments.batchAt(list, offset, segment -> mayLoad),
                 offset,
                 loggedBytes()));
   }

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import com.google.common.collect.Lists;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.segment.SegmentIndex;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
 import dev.almadia.broker.partition.core.segment.SegmentTable;
+import dev.almadia.broker.partition.core.segment.Stamp;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.transport.core.ByteSlice;
@@ -23,6 +26,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -337,15 +342,86 @@ public final class PartitionSegments {
   }
 
   /**
-   * The batch that retention sees at a listed offset. A trim can pass a segment that is lost. In
-   * the object store, retention goes by whole segments.
+   * The batch that retention sees at a listed offset. A lost segment counts as one batch, so that a
+   * trim can pass it.
+   *
+   * @param mayLoad whether a segment may be read from the object store; otherwise it counts as one
+   *     batch too
    */
-  LoggedBatch batchAt(SegmentList list, long offset) {
+  LoggedBatch batchAt(SegmentList list, long offset, Predicate<Segment> mayLoad) {
     Segment segment = segmentAt(list, offset);
     long startBytes = list.startBytes(list.numberOf(offset));
-    return shelf().isLost(segment) || shelf().isOnlyUploaded(segment)
-        ? SegmentReader.asOneBatch(segment, startBytes)
-        : read(segment, reader -> reader.batchAt(offset, startBytes));
+    boolean isUploaded = shelf().isOnlyUploaded(segment);
+    if (!shelf().isLost(segment)
+        && (!isUploaded || (mayLoad.test(segment) && !lostObjects.contains(segment)))) {
+      try {
+        return read(segment, reader -> reader.batchAt(offset, startBytes));
+      } catch (BrokerException e) {
+        if (!lostObjects.contains(segment)) {
+          throw e;
+        }
+      }
+    }
+    return SegmentReader.asOneBatch(segment, startBytes);
+  }
+
+  /** Whether the record at an offset is only in the object store. */
+  public boolean isOnlyUploaded(long offset) {
+    SegmentList list = list();
+    return list.isUploaded(offset)
+        && shelf().isOnlyUploaded(list.segments().get(list.numberOf(offset)));
+  }
+
+  /** The offset from which this replica needs no object; 0 if it needs none at all. */
+  public long localStart() {
+    SegmentList list = list();
+    return Lists.reverse(list.segments().subList(0, list.uploadedCount())).stream()
+        .filter(shelf()::isOnlyUploaded)
+        .mapToLong(Segment::getEndOffset)
+        .findFirst()
+        .orElse(0);
+  }
+
+  /** Whether a segment's object, or its file on all replicas, is known to be missing or damaged. */
+  public boolean isLost(Segment segment) {
+    return segment.getUploaded() ? lostObjects.contains(segment) : shelf().isLost(segment);
+  }
+
+  /** The first listed offset from this one on whose term is higher; the list's end if none is. */
+  long endOfTerm(SegmentList list, long term, long fromOffset) {
+    // No batch is of a later term than its segment, so the usual question needs no read.
+    long low =
+        Lists.reverse(list.segments()).stream()
+            .filter(segment -> Stamp.termOf(segment) <= term)
+            .mapToLong(segment -> Math.max(fromOffset, segment.getEndOffset()))
+            .findFirst()
+            .orElse(fromOffset);
+    long high = list.endOffset();
+    long found = high;
+    // It steps back from the end, because the newest segments are likely on the disk.
+    for (long step = 1; low < high; step = Math.min(2 * step, high)) {
+      long offset = Math.max(high - step, low + (high - low) / 2);
+      StoredBatches.Stored batch = batchFrom(list, offset);
+      if (batch != null && batch.term() <= term) {
+        low = batch.nextOffset();
+      } else {
+        found = batch == null ? found : Math.max(fromOffset, batch.firstOffset());
+        high = Math.min(offset, found);
+      }
+    }
+    return found;
+  }
+
+  /** The first listed batch that ends after an offset; null if there is none. */
+  private StoredBatches.@Nullable Stored batchFrom(SegmentList list, long offset) {
+    for (Segment segment : list.segments().subList(list.numberOf(offset), list.segments().size())) {
+      List<SegmentReader.Batch> batches =
+          segment.getRecords() == 0 ? List.of() : read(segment, reader -> reader.read(offset, 1));
+      if (!batches.isEmpty()) {
+        return StoredBatches.read(batches.get(0).bytes());
+      }
+    }
+    return null;
   }
 
   /**

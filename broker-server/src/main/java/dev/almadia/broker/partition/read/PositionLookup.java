@@ -5,6 +5,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.log.Backlog;
+import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderFanOut;
@@ -124,29 +125,48 @@ public final class PositionLookup {
   private CompletableFuture<FoundPlace> resolve(WantedPlace query, OffsetLookup.Leader leader) {
     Position position = query.getPosition();
     GroupView view = leader.view();
-    return leader.compute(
-        Positions.needsStore(position)
-            || hasBacklog(query, Positions.resolve(position, view, leader.partition()), view),
-        () -> {
-          long offset = Positions.resolve(position, view, leader.partition());
-          long end = leader.partition().stableEnd(view);
-          FoundPlace.Builder found =
-              FoundPlace.newBuilder()
-                  .setOffset(offset)
-                  .setLogStartOffset(view.logStartOffset())
-                  .setHighWatermark(end)
-                  .setLogEndOffset(end < view.highWatermark() ? view.highWatermark() : 0);
-          long from = Math.max(offset, view.logStartOffset());
-          long visible =
-              hasBacklog(query, offset, view) ? leader.partition().firstVisible(view, from) : from;
-          if (query.getMeasured() && visible < end) {
-            Backlog backlog = leader.partition().backlog(view, visible);
-            found
+    Partition partition = leader.partition();
+    return leader
+        .compute(
+            Positions.needsStore(position)
+                || hasBacklog(query, Positions.resolve(position, view, partition), view),
+            () -> {
+              long offset = Positions.resolve(position, view, partition);
+              long end = partition.stableEnd(view);
+              long from = Math.max(offset, view.logStartOffset());
+              long visible =
+                  hasBacklog(query, offset, view) ? partition.firstVisible(view, from) : from;
+              FoundPlace found =
+                  FoundPlace.newBuilder()
+                      .setOffset(offset)
+                      .setLogStartOffset(view.logStartOffset())
+                      .setHighWatermark(end)
+                      .setLogEndOffset(end < view.highWatermark() ? view.highWatermark() : 0)
+                      .setHiddenOffsets(visible - from)
+                      .build();
+              return query.getMeasured() && visible < end
+                  ? measured(found, leader, visible)
+                  : CompletableFuture.completedFuture(found);
+            })
+        .thenCompose(found -> found);
+  }
+
+  /** Adds the backlog from an offset on. Blocks. */
+  private CompletableFuture<FoundPlace> measured(
+      FoundPlace found, OffsetLookup.Leader leader, long offset) {
+    Partition partition = leader.partition();
+    Backlog estimate = partition.estimatedBacklog(leader.view(), offset);
+    CompletableFuture<Backlog> best =
+        partition.segments().isOnlyUploaded(offset)
+            ? partition.refine(
+                leader.pool(), estimate, () -> partition.backlog(leader.view(), offset))
+            : CompletableFuture.completedFuture(estimate);
+    return best.thenApply(
+        backlog ->
+            found.toBuilder()
                 .setBytes(backlog.bytes())
-                .setAgeMs(Math.max(0, broker.wallMillis() - backlog.appendTimeMs()));
-          }
-          return found.setHiddenOffsets(visible - from).build();
-        });
+                .setAgeMs(Math.max(0, broker.wallMillis() - backlog.appendTimeMs()))
+                .build());
   }
 
   private static boolean hasBacklog(WantedPlace query, long offset, GroupView view) {

@@ -117,6 +117,12 @@ public final class PartitionTrims {
     }
 
     @Override
+    public boolean isRetryable(BrokerError error, boolean wasForwarded) {
+      return !Retryable.isOfObjectStore(error)
+          && LeaderCall.Steps.super.isRetryable(error, wasForwarded);
+    }
+
+    @Override
     public CompletableFuture<TrimPartitionResponse> forward(int brokerId) {
       TopicImage topic = context.image().topic(request.getTopic());
       // A lost answer does not matter: it may be asked for again.
@@ -147,7 +153,7 @@ public final class PartitionTrims {
                 "must be at most the high watermark, " + view.highWatermark()));
       }
       try {
-        PartitionLog log = partition.trims().log(view);
+        PartitionLog log = partition.trims().log(view, before);
         if (log.endOffset() < before) {
           throw new BrokerException(notNow()); // the leader's own disk is behind
         }

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
-import dev.almadia.broker.core.BrokerException;
+import com.google.common.collect.Lists;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -19,7 +21,7 @@ import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.PartitionImpact;
 import dev.almadia.v1.RetentionImpact;
 import dev.almadia.v1.TopicConfig;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,6 +39,14 @@ public final class RetentionImpacts {
 
   /** A leader that does not answer in this time counts as unknown. */
   private static final long CALL_MS = 5000;
+
+  /** A partition that waits longer for the object store counts as unknown. */
+  private static final long MEASURE_MS = 4000;
+
+  /**
+   * A topic may have more partitions than the read pool can queue, so each lane takes this many.
+   */
+  private static final int LANE_PARTITIONS = 50;
 
   private final BrokerContext context;
   private final Router router;
@@ -112,35 +122,48 @@ public final class RetentionImpacts {
   /** Measures the requested partitions that this broker leads. */
   public CompletableFuture<MeasureRetentionResponse> measureLocally(
       MeasureRetentionRequest request) {
-    return context.readPool().supply(() -> measure(request));
-  }
-
-  private MeasureRetentionResponse measure(MeasureRetentionRequest request) {
     RetentionLimits limits = RetentionLimits.of(request.getConfig());
-    Map<Long, PartitionImpact> impacts = new HashMap<>();
-    List<Long> raftGroups = request.getGroupIdsList();
-    for (long raftGroupId : raftGroups) {
-      GroupView view = context.raft().view(raftGroupId);
-      if (view == null || !view.leads()) {
-        continue;
-      }
-      try {
-        TrimPoint cut =
-            partitions.get(raftGroupId).trims().beyond(view, limits, RetentionHold.NONE);
-        impacts.put(
-            raftGroupId,
-            PartitionImpact.newBuilder()
-                .setLogStartOffset(cut.startOffset())
-                .setRecords(cut.records())
-                .setBytes(cut.bytes())
-                .build());
-      } catch (BrokerException e) {
-        LOG.debug("Raft group {} lacks a segment, and cannot be measured", raftGroupId, e);
-      } catch (StoreException e) {
-        context.raft().report(raftGroupId, e);
-        LOG.debug("Raft group {} cannot be measured", raftGroupId, e);
+    Map<Long, PartitionImpact> impacts = new ConcurrentHashMap<>();
+    List<CompletableFuture<?>> reads = new ArrayList<>();
+    for (List<Long> some : Lists.partition(request.getGroupIdsList(), LANE_PARTITIONS)) {
+      ReadPool lane = context.readPool().newLane();
+      for (long raftGroupId : some) {
+        GroupView view = context.raft().view(raftGroupId);
+        if (view != null && view.leads()) {
+          Partition partition = partitions.get(raftGroupId);
+          reads.add(
+              partition
+                  .read(lane, () -> measure(partition, view, limits))
+                  .thenAccept(impact -> impacts.put(raftGroupId, impact))
+                  .exceptionally(
+                      thrown -> {
+                        LOG.debug("Raft group {} cannot be measured", raftGroupId, thrown);
+                        return null;
+                      }));
+        }
       }
     }
-    return MeasureRetentionResponse.newBuilder().putAllImpacts(impacts).build();
+    return CompletableFuture.anyOf(
+            CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new)),
+            Async.pause(context, MEASURE_MS))
+        .thenApply(
+            any ->
+                MeasureRetentionResponse.newBuilder()
+                    .putAllImpacts(new TreeMap<>(impacts))
+                    .build());
+  }
+
+  private PartitionImpact measure(Partition partition, GroupView view, RetentionLimits limits) {
+    try {
+      TrimPoint cut = partition.trims().preview(view, limits);
+      return PartitionImpact.newBuilder()
+          .setLogStartOffset(cut.startOffset())
+          .setRecords(cut.records())
+          .setBytes(cut.bytes())
+          .build();
+    } catch (StoreException e) {
+      context.raft().report(view.groupId(), e);
+      throw e;
+    }
   }
 }

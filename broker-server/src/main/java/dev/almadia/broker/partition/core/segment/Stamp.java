@@ -29,6 +29,12 @@ public record Stamp(long term, long version, int epoch) {
         : null;
   }
 
+  /** The term in which a listed segment was made. */
+  public static long termOf(Segment segment) {
+    Stamp stamp = of(segment.getName());
+    return stamp == null ? Long.MAX_VALUE : stamp.term();
+  }
+
   /** The version of the list for which a listed segment was made. */
   static long versionOf(Segment segment) {
     Stamp stamp = of(segment.getName());
