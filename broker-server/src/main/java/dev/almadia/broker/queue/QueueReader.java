@@ -4,6 +4,7 @@ package dev.almadia.broker.queue;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
@@ -193,7 +194,12 @@ final class QueueReader {
   long appendTimeMs(GroupView view, long offset) {
     Appended known = lastAsked;
     if (known.offset != offset) {
-      known = new Appended(offset, partition.backlog(view, offset).appendTimeMs());
+      try {
+        known = new Appended(offset, partition.backlog(view, offset).appendTimeMs());
+      } catch (BrokerException e) {
+        // The figures of a queue do not wait for the object store. The next call finds it loaded.
+        return partition.estimatedBacklog(view, offset).appendTimeMs();
+      }
       lastAsked = known;
     }
     return known.timeMs;
