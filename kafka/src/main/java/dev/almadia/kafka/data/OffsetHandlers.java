@@ -96,17 +96,12 @@ final class OffsetHandlers {
         && version < SPECIAL_TIMESTAMPS.getOrDefault(sent.timestamp(), Integer.MAX_VALUE)) {
       error = Errors.UNSUPPORTED_VERSION;
     }
-    // All records are local, so the timestamps about tiered storage match none.
-    long timeMs =
-        sent.timestamp() == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP
-            ? KafkaOffsets.EARLIEST
-            : sent.timestamp();
-    if (error != Errors.NONE || timeMs < KafkaOffsets.MAX_TIMESTAMP) {
+    if (error != Errors.NONE) {
       return answer.setErrorCode(error.code());
     }
     boolean hasEpoch = version >= LEADER_EPOCH_VERSION && !cluster.isProxy();
     queries.add(
-        about(topic, sent.partitionIndex()).setTimestampMs(timeMs),
+        KafkaOffsets.at(about(topic, sent.partitionIndex()), sent.timestamp()),
         answer::setErrorCode,
         found ->
             answer

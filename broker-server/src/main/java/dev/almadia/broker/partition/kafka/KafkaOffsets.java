@@ -7,8 +7,10 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.log.PartitionSegments;
 import dev.almadia.broker.partition.read.OffsetLookup;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.Positions;
@@ -44,6 +46,15 @@ public final class KafkaOffsets {
   /** In place of a time: the record with the highest timestamp. */
   public static final long MAX_TIMESTAMP = -3;
 
+  /** In place of a time: the offset from which the leader's disk has all records. */
+  public static final long EARLIEST_LOCAL = -4;
+
+  /** In place of a time: the last offset in the object store. */
+  public static final long LATEST_TIERED = -5;
+
+  /** In place of a time: the first offset that is not in the object store. */
+  public static final long EARLIEST_PENDING_UPLOAD = -6;
+
   private final Leaders leaders;
   private final BrokerContext broker;
   private final PartitionReads reads;
@@ -52,6 +63,15 @@ public final class KafkaOffsets {
     this.leaders = reads.leaders();
     this.broker = leaders.broker();
     this.reads = reads;
+  }
+
+  /** Sets a query's time, which may have a special meaning. */
+  public static KafkaOffsetQuery.Builder at(KafkaOffsetQuery.Builder query, long timeMs) {
+    return timeMs >= MAX_TIMESTAMP
+        ? query.setTimestampMs(timeMs)
+        : query
+            .setTierTimestamp(timeMs)
+            .setTimestampMs(timeMs == EARLIEST_LOCAL ? EARLIEST : Long.MAX_VALUE);
   }
 
   /** Returns one result per query, in order. */
@@ -113,14 +133,17 @@ public final class KafkaOffsets {
           .thenApply(all -> result.addAllProducers(all).build());
     }
     long end = query.getReadCommitted() ? partition.stableEnd(view) : view.highWatermark();
-    long timeMs = query.getTimestampMs();
+    long timeMs = query.getTierTimestamp() < 0 ? query.getTierTimestamp() : query.getTimestampMs();
     long endedTerm = KafkaBatches.termOf(topic.topicId(), query.getEndOfEpoch());
     if (query.getEndOfEpoch() > 0 && endedTerm < view.term()) {
       return leader.compute(
           true, () -> result.setOffset(partition.endOfTerm(view, endedTerm)).build());
     }
-    if (timeMs == LATEST || timeMs == EARLIEST) {
-      long offset = timeMs == LATEST ? end : view.logStartOffset();
+    if (timeMs < 0 && timeMs != MAX_TIMESTAMP) {
+      long offset =
+          timeMs == LATEST
+              ? end
+              : timeMs == EARLIEST ? view.logStartOffset() : tierOffset(timeMs, topic, leader, end);
       if (offset < view.highWatermark()) {
         // The first record's epoch would cost a read of the store, and clients do without it.
         result.setLeaderEpoch(KafkaTimeLookup.NONE.getLeaderEpoch());
@@ -136,6 +159,21 @@ public final class KafkaOffsets {
               timeMs == MAX_TIMESTAMP ? lookup.newest() : lookup.firstAtOrAfter(timeMs);
           return found.getOffset() < end ? found : KafkaTimeLookup.NONE;
         });
+  }
+
+  /**
+   * As in Kafka, an offset about uploads is -1 without tiering, and unless it is before the end.
+   */
+  private static long tierOffset(
+      long timeMs, TopicImage topic, OffsetLookup.Leader leader, long end) {
+    PartitionSegments segments = leader.partition().segments();
+    long startOffset = leader.view().logStartOffset();
+    if (timeMs == EARLIEST_LOCAL) {
+      return Math.max(startOffset, segments.localStart());
+    }
+    long uploadedEnd = segments.list().uploadedPart().endOffset();
+    long offset = timeMs == LATEST_TIERED ? uploadedEnd - 1 : Math.max(startOffset, uploadedEnd);
+    return offset < end && (uploadedEnd > 0 || TopicTiering.isOn(topic.config())) ? offset : -1;
   }
 
   /**

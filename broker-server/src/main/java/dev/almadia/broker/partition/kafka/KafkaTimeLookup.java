@@ -12,6 +12,8 @@ import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaRecords;
 import dev.almadia.internal.v1.KafkaOffsetResult;
 import dev.almadia.raft.shard.GroupView;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * Finds a record by the timestamp that Kafka consumers see. One look-up per instance; read pool
@@ -35,6 +37,12 @@ final class KafkaTimeLookup {
 
   /** The first scanned record with the highest timestamp. */
   private KafkaOffsetResult highest = NONE;
+
+  /** How far a scan has come. */
+  private record Progress(long offset, long index, long bytes) {}
+
+  /** By the scan's time. A look-up is repeated after each wait for the object store. */
+  private final Map<Long, Progress> scans = new HashMap<>();
 
   KafkaTimeLookup(Partition partition, GroupView view, KafkaSink sink) {
     this.partition = partition;
@@ -74,21 +82,18 @@ final class KafkaTimeLookup {
 
   /** Scans until a record reaches this time, and returns the first offset that was not read. */
   private long scan(long fromOffset, long timeMs) {
-    long offset = fromOffset;
-    long index = 0;
-    for (long bytes = 0;
-        bytes < SCAN_BYTES_MAX
-            && offset < view.highWatermark()
-            && highest.getTimestampMs() < timeMs; ) {
-      Scan page = partition.scan(view, new Scan.Range(offset, index, PAGE_BYTES), sink);
+    Progress at = scans.getOrDefault(timeMs, new Progress(fromOffset, 0, 0));
+    while (at.bytes() < SCAN_BYTES_MAX
+        && at.offset() < view.highWatermark()
+        && highest.getTimestampMs() < timeMs) {
+      Scan page = partition.scan(view, new Scan.Range(at.offset(), at.index(), PAGE_BYTES), sink);
       for (ByteString piece : page.batches()) {
         KafkaBatches.split(ByteSlices.of(piece)).forEach(batch -> scanBatch(batch, timeMs));
       }
-      bytes += page.bytes();
-      offset = page.nextOffset();
-      index = page.nextIndex();
+      at = new Progress(page.nextOffset(), page.nextIndex(), at.bytes() + page.bytes());
+      scans.put(timeMs, at);
     }
-    return offset;
+    return at.offset();
   }
 
   private void scanBatch(KafkaBatch batch, long timeMs) {
