@@ -24,8 +24,11 @@ import dev.almadia.v1.TransactionInfo;
 import dev.almadia.v1.TransactionServiceGrpc;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
@@ -311,6 +314,67 @@ class TransactionsTest {
     assertThat(committed("table")).containsExactly("2:second");
     assertThat(ConsumerServiceGrpc.newBlockingStub(channel()).getLatest(latest).toString())
         .contains("second");
+  }
+
+  private static String latest(String topic, String key) {
+    var request =
+        GetLatestRequest.newBuilder().setTopic(topic).setKey(ByteString.copyFromUtf8(key));
+    return ConsumerServiceGrpc.newBlockingStub(channel())
+        .getLatest(request.build())
+        .getRecord()
+        .getValue()
+        .toStringUtf8();
+  }
+
+  @Test
+  void aLookUpGivesTheNewestAcknowledgedValueBehindOpenTransactions() throws Exception {
+    String topic = "rights";
+    var table = new NewTopic(topic, 1, (short) 3).configs(Map.of("cleanup.policy", "compact"));
+    clients.admin().createTopics(List.of(table)).all().get();
+    cluster.brokers().awaitSettled();
+    KafkaProducer<String, String> plain = clients.producer("linger.ms", 0);
+    List<KafkaProducer<String, String>> producers =
+        List.of(clients.transactional("rights-0"), clients.transactional("rights-1"));
+    KafkaProducer<String, String> stuck = clients.transactional("rights-stuck");
+    begin(stuck, topic, "never acknowledged");
+
+    record Write(String key, String value, long offset) {}
+    List<String> keys = List.of("key", "ann", "bob");
+    List<Write> acknowledged = new ArrayList<>();
+    List<List<Write>> open = List.of(new ArrayList<>(), new ArrayList<>());
+    Random random = new Random(1);
+    for (int step = 0; step < 60; step++) {
+      int number = random.nextInt(3);
+      boolean isPlain = number == 2;
+      KafkaProducer<String, String> producer = isPlain ? plain : producers.get(number);
+      List<Write> writes = isPlain ? acknowledged : open.get(number);
+      if (isPlain || writes.isEmpty() || random.nextBoolean()) {
+        if (!isPlain && writes.isEmpty()) {
+          producer.beginTransaction();
+        }
+        String key = keys.get(random.nextInt(keys.size()));
+        String value = random.nextInt(4) == 0 ? null : "step " + step;
+        long offset = producer.send(new ProducerRecord<>(topic, 0, key, value)).get().offset();
+        writes.add(new Write(key, value == null ? "" : value, offset));
+      } else if (random.nextInt(3) == 0) {
+        producer.abortTransaction();
+        writes.clear();
+      } else {
+        producer.commitTransaction();
+        acknowledged.addAll(writes);
+        writes.clear();
+      }
+      for (String key : keys) {
+        assertThat(latest(topic, key))
+            .as("%s after step %d", key, step)
+            .isEqualTo(
+                acknowledged.stream()
+                    .filter(write -> write.key().equals(key))
+                    .max(Comparator.comparingLong(Write::offset))
+                    .map(Write::value)
+                    .orElse(""));
+      }
+    }
   }
 
   @Test

@@ -4,21 +4,30 @@ package dev.almadia.broker.partition.log;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.partition.core.record.BatchRecords;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.KeyDigest;
 import dev.almadia.broker.partition.core.segment.KeyTable;
 import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.SegmentReader;
+import dev.almadia.broker.partition.core.transaction.KafkaTransactionTable;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.codec.CodecException;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the newest record of a key in one replica. It looks among the keys of the log, and then in
  * the key indexes of the segments, newest first. The first look-up reads the log's keys and later
  * ones add the new ones, so writes pay nothing. Read pool only.
+ *
+ * <p>It reads beyond the last stable offset, because acknowledged writes lie there too. It skips
+ * the batches of open Kafka transactions: a commit is answered only after its markers are applied.
+ * When such a transaction has ended, the next look-up reads the log again from its first batch.
  */
 final class KeyLookup {
   /** One look-up reads at most so much of the log; the next one goes on from there. */
@@ -36,6 +45,10 @@ final class KeyLookup {
   /** The keys of an offset range of the log. */
   private final class LogKeys implements LocalSegments.Cached {
     final KeyTable table = new KeyTable();
+
+    /** The first skipped offset of each transaction that was open, by its producer. */
+    final Map<Long, Long> skipped = new TreeMap<>();
+
     final long fromOffset;
     long nextOffset;
     long nextIndex;
@@ -76,10 +89,11 @@ final class KeyLookup {
         number >= 0 && place == KeyTable.ABSENT;
         number--) {
       Segment segment = list.segments().get(number);
-      if (!segment.hasKeys()) {
+      // The read of a lost segment says that it is lost.
+      if (!segment.hasKeys() && !partition.segments().isLost(segment)) {
         throw unindexed(segment.getFirstOffset(), segment.getEndOffset());
       }
-      place = partition.segments().read(segment, file -> file.placeOf(key));
+      place = partition.segments().read(segment, file -> placeIn(file, key));
     }
     long offset = KeyTable.offsetOf(place);
     GroupView view = view();
@@ -103,6 +117,14 @@ final class KeyLookup {
     }
   }
 
+  private long placeIn(SegmentReader file, KeyDigest key) {
+    Segment segment = file.segment();
+    if (!segment.hasKeys()) {
+      throw unindexed(segment.getFirstOffset(), segment.getEndOffset());
+    }
+    return file.placeOf(key);
+  }
+
   private synchronized long placeInLog(SegmentList list, KeyDigest key) {
     GroupView view = view();
     long unrolled = LogTrims.unrolledOffset(view, list);
@@ -113,17 +135,59 @@ final class KeyLookup {
         || (isLarge(keys) && keys.fromOffset < unrolled)) {
       keys = new LogKeys(unrolled);
     }
-    long end = partition.stableEnd(view);
+    long end = partition.appliedEnd(view);
+    rewindToEnded(keys, unrolled);
     if (keys.nextOffset < end) {
       extend(keys, view, list, end);
       local.cache.put(this, keys);
     }
     if (keys.nextOffset < end) {
       rollBefore = isLarge(keys) ? keys.nextOffset : rollBefore;
-      throw unindexed(keys.nextOffset, end);
+      throw isLarge(keys) && partition.stableEnd(view) < keys.nextOffset
+          ? partition
+              .segments()
+              .pending(
+                  keys.nextOffset,
+                  end,
+                  "are indexed by key when an open Kafka transaction has ended; see 'almadia transactions list'")
+          : unindexed(keys.nextOffset, end);
     }
     long place = keys.table.placeOf(key);
     return KeyTable.offsetOf(place) < unrolled ? KeyTable.ABSENT : place;
+  }
+
+  private void rewindToEnded(LogKeys keys, long unrolled) {
+    for (var all = keys.skipped.entrySet().iterator(); all.hasNext(); ) {
+      Map.Entry<Long, Long> one = all.next();
+      if (!partition.machine.kafka().isOpen(one.getKey(), one.getValue())) {
+        keys.nextOffset = Math.min(keys.nextOffset, Math.max(unrolled, one.getValue()));
+        keys.nextIndex = 0;
+        all.remove();
+      }
+    }
+  }
+
+  /**
+   * Whether a batch that the scan did not hide counts now. Its transaction may have ended since.
+   */
+  private boolean isCommitted(LogKeys keys, StoredBatches.Stored batch) {
+    if (!KafkaBatches.isTransactional(batch)) {
+      return true;
+    }
+    KafkaTransactionTable transactions = partition.machine.kafka();
+    long producerId = KafkaBatches.first(batch).producerId();
+    long offset = Math.max(keys.nextOffset, batch.firstOffset());
+    if (transactions.isOpen(producerId, offset)) {
+      keys.skipped.merge(producerId, offset, Math::min);
+      return false;
+    }
+    return switch (transactions.aborted().fateOf(producerId, offset)) {
+      case NOT_ABORTED -> true;
+      case ABORTED -> false;
+      case FORGOTTEN ->
+          throw new StoreException(
+              StoreException.Reason.NOT_FOUND, "offset " + offset + " was trimmed or rolled");
+    };
   }
 
   private boolean isLarge(LogKeys keys) {
@@ -138,14 +202,17 @@ final class KeyLookup {
               list,
               new Scan.Range(keys.nextOffset, keys.nextIndex, PAGE_BYTES).until(end),
               Scan.COMMITTED);
-      for (ByteString batch : page.batches()) {
-        BatchRecords.forEach(
-            StoredBatches.read(ByteSlices.of(batch)),
-            (offset, timeMs, key, isTombstone) -> {
-              if (key != null) {
-                keys.table.put(key, offset, isTombstone);
-              }
-            });
+      for (ByteString stored : page.batches()) {
+        StoredBatches.Stored batch = StoredBatches.read(ByteSlices.of(stored));
+        if (isCommitted(keys, batch)) {
+          BatchRecords.forEach(
+              batch,
+              (offset, timeMs, key, isTombstone) -> {
+                if (key != null) {
+                  keys.table.put(key, offset, isTombstone);
+                }
+              });
+        }
       }
       bytes += page.scannedBytes();
       keys.nextOffset = page.nextOffset();

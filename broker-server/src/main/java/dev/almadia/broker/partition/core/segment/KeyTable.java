@@ -39,7 +39,7 @@ public final class KeyTable {
     return (place & 1) != 0;
   }
 
-  /** Notes a record that is newer than all earlier ones. */
+  /** Notes a record, unless its key has a newer one. */
   public void put(ByteBuffer key, long offset, boolean isTombstone) {
     KeyDigest digest = KeyDigest.of(key, sha256);
     if (size == slots.length / 2) {
@@ -52,7 +52,7 @@ public final class KeyTable {
     int at = (slots[slot] - 1) * ROW_LONGS;
     rows[at] = digest.high();
     rows[at + 1] = digest.low();
-    rows[at + 2] = offset << 1 | (isTombstone ? 1 : 0);
+    rows[at + 2] = Math.max(rows[at + 2], offset << 1 | (isTombstone ? 1 : 0));
   }
 
   public long placeOf(KeyDigest digest) {

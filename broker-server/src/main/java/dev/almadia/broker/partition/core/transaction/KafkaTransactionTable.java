@@ -49,7 +49,7 @@ public final class KafkaTransactionTable {
   }
 
   /** Applies an entry with a transaction's records. */
-  public void add(long index, StoredBatches.Stored batch) {
+  public synchronized void add(long index, StoredBatches.Stored batch) {
     long producerId = KafkaBatches.first(batch).producerId();
     OpenKafkaTransaction before = open.get(producerId);
     if (before == null) {
@@ -73,7 +73,7 @@ public final class KafkaTransactionTable {
   }
 
   /** Applies a marker. */
-  public void end(long index, KafkaMarker marker, long offset) {
+  public synchronized void end(long index, KafkaMarker marker, long offset) {
     OpenKafkaTransaction ended = open.remove(marker.getProducerId());
     if (ended != null && !marker.getCommit()) {
       aborted.add(marker.getProducerId(), ended.getFirstOffset(), offset);
@@ -104,6 +104,15 @@ public final class KafkaTransactionTable {
 
   public @Nullable OpenKafkaTransaction openOf(long producerId) {
     return open.isEmpty() ? null : open.get(producerId);
+  }
+
+  /**
+   * Whether the applied transactional batch at an offset still waits for its marker. If it does
+   * not, {@link #aborted} knows its fate from then on. Any thread.
+   */
+  public synchronized boolean isOpen(long producerId, long offset) {
+    OpenKafkaTransaction transaction = open.get(producerId);
+    return transaction != null && transaction.getFirstOffset() <= offset;
   }
 
   public Collection<OpenKafkaTransaction> open() {
@@ -155,7 +164,7 @@ public final class KafkaTransactionTable {
     restore(state, Long.MAX_VALUE);
   }
 
-  private void restore(KafkaTransactionTableState state, long endOffset) {
+  private synchronized void restore(KafkaTransactionTableState state, long endOffset) {
     aborted = new AbortedRanges(state, endOffset);
     markers = new RecentMarkers(state.getMarkers());
     open.clear();
