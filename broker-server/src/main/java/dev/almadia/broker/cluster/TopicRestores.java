@@ -12,7 +12,6 @@ import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.partition.core.segment.SegmentList;
-import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
@@ -203,9 +202,7 @@ public final class TopicRestores {
         .setBytes(manifest.uploadedBytes())
         .setNewestAppendMs(uploaded.stream().mapToLong(Segment::getLastAppendMs).max().orElse(0))
         .addAllIncompletePartitions(
-            manifest.compactedBefore() > TieringRules.restoredEnd(manifest)
-                ? List.of(partition)
-                : List.of())
+            manifest.mayRestoreWithoutKeys() ? List.of(partition) : List.of())
         .build();
   }
 

@@ -3,6 +3,8 @@ package dev.almadia.broker.partition.segment;
 
 import com.google.common.collect.Lists;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.segment.KeyMerge;
 import dev.almadia.broker.partition.core.segment.KeyRows;
@@ -151,6 +153,11 @@ final class CompactionPass {
               CompactionState.Builder state = partition.segments().list().compaction().toBuilder();
               state.setDeletesRemovedBefore(
                   Math.max(state.getDeletesRemovedBefore(), survivors.deletesRemovedBefore()));
+              if (plan.endOffset() > partition.segments().list().compactedBefore()
+                  && Features.isUsed(Feature.UNFINISHED_PASSES, work.broker.image())) {
+                state.setUnfinishedPassEnd(
+                    Math.max(state.getUnfinishedPassEnd(), plan.endOffset()));
+              }
               return changes
                   .commit(
                       SegmentChange.newBuilder().setSegment(after).setCompaction(state),

@@ -56,6 +56,8 @@ public enum Feature {
   QUEUES("queues", 2),
   /** A move that was planned just before its operation was cancelled does not begin. */
   MOVE_PRECONDITIONS("move-preconditions", 2),
+  /** A list says how far a pass has looked before that ends, so a restore knows what it lacks. */
+  UNFINISHED_PASSES("unfinished-passes", 3),
   /** Lists and catalogs record their epochs, which proves whose an object is. */
   LINEAGE("lineage", 3);
 

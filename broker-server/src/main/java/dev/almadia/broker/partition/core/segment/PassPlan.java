@@ -16,14 +16,23 @@ import java.util.stream.IntStream;
  * @param isThorough whether one superseded record is reason enough for a rewrite
  * @param expiredBefore tombstones before this offset are removed
  * @param supersededSinceMs no record that the pass leaves was superseded before this time
+ * @param isMarked false if it leaves out a lost segment, which may hold deleted values
  */
 public record PassPlan(
-    List<Segment> segments, boolean isThorough, long expiredBefore, long supersededSinceMs) {
+    List<Segment> segments,
+    boolean isThorough,
+    long expiredBefore,
+    long supersededSinceMs,
+    boolean isMarked) {
   private static final int MARKS_MAX = 32;
 
   static boolean hasTombstoneBefore(Segment segment, long offset) {
     return segment.getKeys().hasFirstTombstoneOffset()
         && segment.getKeys().getFirstTombstoneOffset() < Math.min(offset, segment.getEndOffset());
+  }
+
+  public long endOffset() {
+    return segments.get(segments.size() - 1).getEndOffset();
   }
 
   /**
@@ -32,7 +41,10 @@ public record PassPlan(
    * @param hasLeftSome whether it has left superseded records
    */
   public CompactionState ended(SegmentList list, boolean hasLeftSome, long nowMs) {
-    long endOffset = segments.get(segments.size() - 1).getEndOffset();
+    if (!isMarked) {
+      return list.compaction();
+    }
+    long endOffset = endOffset();
     List<CompactionMark> marks = new ArrayList<>(list.compaction().getMarksList());
     // Of the expired marks, only the last one still matters.
     while (marks.size() > 1 && marks.get(1).getOffset() <= expiredBefore) {
@@ -45,7 +57,9 @@ public record PassPlan(
       marks.remove(leastNeeded(marks));
     }
     boolean isClean = !hasLeftSome && endOffset >= list.compactedBefore();
+    long unfinishedEnd = list.compaction().getUnfinishedPassEnd();
     return list.compaction().toBuilder()
+        .setUnfinishedPassEnd(unfinishedEnd > endOffset ? unfinishedEnd : 0)
         .clearMarks()
         .addAllMarks(marks)
         .setSupersededSinceMs(isClean ? 0 : supersededSinceMs)

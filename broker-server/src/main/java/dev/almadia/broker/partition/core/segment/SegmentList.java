@@ -62,6 +62,10 @@ public final class SegmentList {
     return state.getSegmentsCount() == 0;
   }
 
+  public boolean isFull() {
+    return state.getSegmentsCount() >= SEGMENTS_MAX;
+  }
+
   /** The end of the last segment; 0 if there is none. */
   public long endOffset() {
     return endOffset;
@@ -96,6 +100,15 @@ public final class SegmentList {
   public long compactedBefore() {
     int marks = compaction().getMarksCount();
     return marks == 0 ? 0 : compaction().getMarks(marks - 1).getOffset();
+  }
+
+  /**
+   * Whether compaction has used records that are not uploaded, so that the uploaded part may lack
+   * keys.
+   */
+  public boolean mayRestoreWithoutKeys() {
+    return Math.max(compactedBefore(), compaction().getUnfinishedPassEnd())
+        > TieringRules.restoredEnd(this);
   }
 
   /**
@@ -223,7 +236,7 @@ public final class SegmentList {
             segment.toBuilder().setEndOffset(Math.min(offset, segment.getEndOffset())));
       }
     }
-    CompactionState.Builder compaction = next.getCompactionBuilder();
+    CompactionState.Builder compaction = next.getCompactionBuilder().clearUnfinishedPassEnd();
     compaction.setDeletesRemovedBefore(Math.min(offset, compaction.getDeletesRemovedBefore()));
     compaction
         .getMarksBuilderList()
