@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.segment;
 
-import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
@@ -20,7 +18,6 @@ import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.CompactPartitionResponse;
-import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -116,14 +113,7 @@ final class JobRunner {
   }
 
   private CompletableFuture<Ok> roll(Job.Roll roll) {
-    if (partition.segments().list().segments().size() >= SegmentList.SEGMENTS_MAX) {
-      throw new BrokerException(
-          BrokerError.of(
-              ErrorReason.ERROR_REASON_PARTITION_LIMIT,
-              "The partition has "
-                  + SegmentList.SEGMENTS_MAX
-                  + " segments; newer records stay in its log"));
-    }
+
     return jobs.writes
         .run(
             () -> {

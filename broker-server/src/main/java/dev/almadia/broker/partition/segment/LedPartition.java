@@ -14,6 +14,7 @@ import dev.almadia.broker.partition.core.segment.Job;
 import dev.almadia.broker.partition.core.segment.PlannerState;
 import dev.almadia.broker.partition.core.segment.PlannerState.PassStage;
 import dev.almadia.broker.partition.core.segment.SegmentFacts;
+import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.SegmentPlanner;
 import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.partition.log.Partition;
@@ -26,6 +27,8 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.CompactPartitionResponse;
 import dev.almadia.v1.ErrorReason;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -54,8 +57,12 @@ final class LedPartition {
   private PlannerState state = PlannerState.INITIAL;
   private boolean isBusy;
   private boolean isClosed;
-  private long retryNanos;
-  private String problem = "";
+
+  /** The kind of the job that runs, or ran last. */
+  private Job.Kind kind = Job.Kind.BASIC;
+
+  /** Why each kind of job has failed, until it succeeds or is no longer due. */
+  private final Map<Job.Kind, String> problems = new EnumMap<>(Job.Kind.class);
 
   LedPartition(SegmentJobs jobs, Partition partition, long term) {
     this.jobs = jobs;
@@ -68,7 +75,6 @@ final class LedPartition {
     this.changes = new SegmentChanges(work, partition, term, backup);
     this.runner = new JobRunner(jobs, partition, term, changes);
     this.passTurn = new PassTurn(jobs, this::onPassTurn);
-    this.retryNanos = broker.nanoTime();
   }
 
   /** Called about every second. Returns how late the work is, and why it fails. */
@@ -78,10 +84,18 @@ final class LedPartition {
     advance();
     backup.advance();
     SegmentReport progress =
-        backup.report().setLateMs(state.lateMs(broker.nanoTime())).setProblem(problem).build();
+        backup.report().setLateMs(state.lateMs(broker.nanoTime())).setProblem(problem()).build();
     partition.segments().setProgress(progress);
     passTurn.adjustRate(progress.getLateMs());
     return progress;
+  }
+
+  private String problem() {
+    return partition.segments().list().isFull()
+        ? "it has "
+            + SegmentList.SEGMENTS_MAX
+            + " segments, which is the limit, so newer records stay in its log; trim it, or shorten its retention"
+        : problems.values().stream().findFirst().orElse("");
   }
 
   /** The append time of the first record that is in no segment; now if it cannot be read. */
@@ -104,7 +118,6 @@ final class LedPartition {
   CompletableFuture<CompactPartitionResponse> compact(long endOffset) {
     CompletableFuture<CompactPartitionResponse> response = requests.add();
     setState(state.afterRequest(endOffset));
-    retryNanos = broker.nanoTime();
     advance();
     return response;
   }
@@ -134,7 +147,7 @@ final class LedPartition {
   }
 
   private void advance() {
-    if (isBusy || isClosed || broker.isShuttingDown() || retryNanos - broker.nanoTime() > 0) {
+    if (isBusy || isClosed || broker.isShuttingDown()) {
       return;
     }
     CompletableFuture<Ok> job;
@@ -152,13 +165,16 @@ final class LedPartition {
 
   /** Returns null if no job is due. A job that only answers requests takes no time. */
   private @Nullable CompletableFuture<Ok> startNextJob(PartitionOfTopic placed) {
+    kind = Job.Kind.BASIC;
     SegmentPlanner.Plan plan = planner.next(facts(placed), state);
     if (plan.state().isRequestServed() && !state.isRequestServed()) {
       requests.serve();
     }
     setState(plan.state());
     if (plan.job() instanceof Job.Nothing) {
-      problem = state.pass() == PassStage.IDLE ? "" : problem;
+      if (state.pass() == PassStage.IDLE && !state.isPaused(Job.Kind.BASIC)) {
+        problems.keySet().removeIf(failed -> !state.isPaused(failed));
+      }
       return null;
     } else if (plan.job() instanceof Job.AnswerRequest) {
       answerRequest(CompactPartitionResponse.newBuilder());
@@ -167,6 +183,7 @@ final class LedPartition {
       refuseRequests(TopicCompaction.checkOn(placed.topic()).error());
       return startNextJob(placed);
     }
+    kind = plan.job().kind();
     return runner.start(plan.job(), placed);
   }
 
@@ -180,7 +197,7 @@ final class LedPartition {
             backup.uploads.unmarkedEnd(),
             backup.isBehind(),
             backup::ageMs,
-            partition.segments().lostObjects()::contains),
+            partition.segments()::isLost),
         new SegmentFacts.Broker(
             broker.wallMillis(),
             broker::agingMillis,
@@ -212,9 +229,12 @@ final class LedPartition {
       onJobFailed(work.causeOf(thrown));
       return;
     }
-    problem = "";
     setState(state.afterSuccess());
     CompactPartitionResponse.Builder passResult = runner.passResult();
+    problems.remove(Job.Kind.BASIC);
+    if (kind != Job.Kind.PASS || passResult != null) {
+      problems.remove(kind);
+    }
     if (passResult != null && state.isRequestServed()) {
       answerRequest(passResult);
     }
@@ -225,26 +245,28 @@ final class LedPartition {
     backup.advance();
   }
 
-  /** One partition that fails holds up no other. */
+  /** A failure holds up no other partition, and no other kind of job. */
   private void onJobFailed(Throwable cause) {
     BrokerError error =
         cause instanceof StoreException e
             ? partition.errorOf(e)
             : cause instanceof BrokerException e ? e.error() : Errors.internal(broker.brokerId());
-    if (isTransient(cause, error)) {
-      requests.waitAgain();
-    } else {
+    if (!isTransient(cause, error)) {
       String what = String.valueOf(cause.getMessage());
-      if (problem.isEmpty() && !broker.isStopping()) {
+      if (problems.isEmpty() && !broker.isStopping()) {
         LOG.warn(
             "the segments of Raft group {} cannot be changed: {}", partition.raftGroupId(), what);
       }
-      problem = what;
-      retryNanos = broker.nanoTime() + TimeUnit.MILLISECONDS.toNanos(work.limits.retryMs());
+      problems.put(kind, what);
+      setState(
+          state.afterPause(
+              kind, broker.nanoTime() + TimeUnit.MILLISECONDS.toNanos(work.limits.retryMs())));
       Metric.SEGMENT_FAILURES.counter(broker.meters()).increment();
       refuseRequests(error);
+    } else if (PlannerState.endsPass(kind)) {
+      requests.waitAgain();
     }
-    setState(state.afterFailure());
+    setState(isClosed ? state.afterPass() : state.afterFailure(kind));
   }
 
   /** Whether only a trim, a change of settings or a copy was in the way. The next turn retries. */

@@ -105,7 +105,39 @@ public record CompactionRules(
             || (!fresh.isEmpty() && now.nowMs() - freshSinceMs >= intervalMs)
             || covered.stream()
                 .anyMatch(segment -> PassPlan.hasTombstoneBefore(segment, expiredBefore));
-    return isDue ? new PassPlan(covered, isThorough, expiredBefore, sinceMs) : null;
+    return isDue ? new PassPlan(covered, isThorough, expiredBefore, sinceMs, true) : null;
+  }
+
+  /**
+   * The pass that is due among the segments that are not lost; null if none is. A lost one may come
+   * back with deleted values, so such a pass adds no mark and removes no tombstone behind it.
+   *
+   * @param passedEnd the end of the last such pass, which stands in for its mark
+   */
+  public @Nullable PassPlan passWithout(
+      Predicate<Segment> isLost, SegmentList list, Moment now, long passedEnd) {
+    PassPlan whole = pass(list, now, false);
+    Segment lost =
+        whole == null ? null : whole.segments().stream().filter(isLost).findFirst().orElse(null);
+    if (whole == null || lost == null) {
+      return whole;
+    }
+    List<Segment> rest = whole.segments().stream().filter(isLost.negate()).toList();
+    long cleanEnd = Math.max(passedEnd, list.compactedBefore());
+    List<Segment> fresh = rest.stream().filter(one -> one.getEndOffset() > cleanEnd).toList();
+    if (fresh.isEmpty()) {
+      return null;
+    }
+    long freshBytes = fresh.stream().mapToLong(Segment::getBytes).sum();
+    long restBytes = rest.stream().mapToLong(Segment::getBytes).sum();
+    long ageMs = now.nowMs() - fresh.get(0).getFirstAppendMs();
+    boolean isDue =
+        isWorthAPass(freshBytes, restBytes - freshBytes, now)
+            || ageMs >= Math.min(intervalMs, maxAgeMs);
+    long expiredBefore = Math.min(whole.expiredBefore(), lost.getFirstOffset());
+    return isDue
+        ? new PassPlan(rest, whole.isThorough(), expiredBefore, whole.supersededSinceMs(), false)
+        : null;
   }
 
   /** The latest append time of a record that may be removed. */
@@ -163,6 +195,8 @@ public record CompactionRules(
         largest = Math.max(largest, segment.getBytes());
         if (limits.isFull(bytes, records)
             || isLost.test(segment)
+            // The result would be uploaded, even if tiering is off.
+            || (from < list.uploadedCount() && !segment.getUploaded())
             || segment.getLastAppendMs() - list.segments().get(from).getFirstAppendMs() > spanMs) {
           break;
         }

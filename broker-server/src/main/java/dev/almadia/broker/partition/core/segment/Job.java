@@ -7,6 +7,27 @@ import java.util.List;
 
 /** What a leader does next for the segments of a partition. {@link SegmentPlanner} chooses it. */
 public sealed interface Job {
+  /** The jobs that pause together after a failure. */
+  enum Kind {
+    /** All other jobs need these, so they pause with them. */
+    BASIC,
+    ROLL,
+    KEY_INDEX,
+    PASS,
+    MERGE
+  }
+
+  default Kind kind() {
+    if (this instanceof Roll) {
+      return Kind.ROLL;
+    } else if (this instanceof IndexKeys) {
+      return Kind.KEY_INDEX;
+    } else if (this instanceof StartPass || this instanceof ContinuePass) {
+      return Kind.PASS;
+    }
+    return this instanceof Merge ? Kind.MERGE : Kind.BASIC;
+  }
+
   /** Lists the next segments of the partition that this one is restored from. */
   record Adopt() implements Job {}
 

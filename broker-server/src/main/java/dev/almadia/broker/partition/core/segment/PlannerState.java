@@ -2,6 +2,8 @@
 package dev.almadia.broker.partition.core.segment;
 
 import dev.almadia.raft.core.Invariant;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -18,6 +20,8 @@ import java.util.function.Consumer;
  * @param servedEnd the same for the request that is served
  * @param dueSinceNanos since when compaction has had something to do, or {@link #NONE}
  * @param unmerged the last list of a tiered topic in which nothing was worth a merge
+ * @param pauses until when each kind of job pauses after a failure, by the monotonic clock
+ * @param passedEnd the end of the last pass that left out a lost segment, and so added no mark
  */
 public record PlannerState(
     boolean hasFailed,
@@ -27,16 +31,27 @@ public record PlannerState(
     long servedEnd,
     long dueSinceNanos,
     SegmentList unmerged,
-    PlainRolls plainRolls) {
+    PlainRolls plainRolls,
+    Map<Job.Kind, Long> pauses,
+    long passedEnd) {
   static final long NONE = Long.MIN_VALUE;
 
   public static final PlannerState INITIAL =
       new PlannerState(
-          false, false, PassStage.IDLE, NONE, NONE, NONE, SegmentList.EMPTY, PlainRolls.INITIAL);
+          false,
+          false,
+          PassStage.IDLE,
+          NONE,
+          NONE,
+          NONE,
+          SegmentList.EMPTY,
+          PlainRolls.INITIAL,
+          Map.of(),
+          0);
 
   /**
    * A broker runs one pass at a time, which bounds its memory. So a pass goes through these stages
-   * in order. It returns to IDLE when it ends, when it is no longer due, or when any job fails.
+   * in order. It returns to IDLE when it ends, when it is no longer due, or when it fails.
    */
   public enum PassStage {
     IDLE,
@@ -58,9 +73,18 @@ public record PlannerState(
     return pass == PassStage.HAS_TURN || pass == PassStage.RUNNING;
   }
 
+  /** Whether a kind of job has failed, and is not due yet for another try. */
+  public boolean isPaused(Job.Kind kind) {
+    return pauses.containsKey(kind);
+  }
+
   /** Whether the planner must be asked again, even if the partition sleeps. */
   public boolean hasWork() {
-    return hasFailed || dueSinceNanos != NONE || isRequestWaiting() || isRequestServed();
+    return hasFailed
+        || !pauses.isEmpty()
+        || dueSinceNanos != NONE
+        || isRequestWaiting()
+        || isRequestServed();
   }
 
   /** For how long compaction has had something to do. */
@@ -68,9 +92,16 @@ public record PlannerState(
     return dueSinceNanos == NONE ? 0 : TimeUnit.NANOSECONDS.toMillis(nowNanos - dueSinceNanos);
   }
 
-  /** Someone wants the records before an offset compacted. It joins a request that waits. */
+  /**
+   * Someone wants the records before an offset compacted. It joins a request that waits, and ends
+   * all pauses.
+   */
   public PlannerState afterRequest(long endOffset) {
-    return with(next -> next.waitingEnd = endOffset);
+    return with(
+        next -> {
+          next.waitingEnd = endOffset;
+          next.pauses = Map.of();
+        });
   }
 
   /** The request that was served has its answer. */
@@ -102,15 +133,38 @@ public record PlannerState(
     return with(next -> next.hasFailed = false);
   }
 
-  /** A job has failed. That ends the pass, and the request that it served waits again. */
-  public PlannerState afterFailure() {
+  /**
+   * Whether the failure of such a job ends the pass. The request that it served then waits again.
+   */
+  public static boolean endsPass(Job.Kind failed) {
+    return failed == Job.Kind.PASS || failed == Job.Kind.BASIC;
+  }
+
+  public PlannerState afterFailure(Job.Kind kind) {
     return with(
         next -> {
           next.hasFailed = true;
-          next.pass = PassStage.IDLE;
-          next.waitingEnd = isRequestWaiting() ? waitingEnd : servedEnd;
-          next.servedEnd = NONE;
+          if (endsPass(kind)) {
+            next.pass = PassStage.IDLE;
+            next.waitingEnd = isRequestWaiting() ? waitingEnd : servedEnd;
+            next.servedEnd = NONE;
+            next.passedEnd = 0;
+          }
         });
+  }
+
+  /** A kind of job has failed for a reason that lasts. */
+  public PlannerState afterPause(Job.Kind kind, long untilNanos) {
+    Map<Job.Kind, Long> more = new TreeMap<>(pauses);
+    more.put(kind, untilNanos);
+    return with(next -> next.pauses = more);
+  }
+
+  /** Ends the pauses that are over. */
+  PlannerState at(long nowNanos) {
+    Map<Job.Kind, Long> left = new TreeMap<>(pauses);
+    left.values().removeIf(untilNanos -> untilNanos - nowNanos <= 0);
+    return with(next -> next.pauses = left);
   }
 
   /** A copy with some fields changed. */
@@ -130,6 +184,8 @@ public record PlannerState(
     long dueSinceNanos = dueSinceNanos();
     SegmentList unmerged = unmerged();
     PlainRolls plainRolls = plainRolls();
+    Map<Job.Kind, Long> pauses = pauses();
+    long passedEnd = passedEnd();
 
     private PlannerState build() {
       return new PlannerState(
@@ -140,7 +196,9 @@ public record PlannerState(
           servedEnd,
           dueSinceNanos,
           unmerged,
-          plainRolls);
+          plainRolls,
+          pauses,
+          passedEnd);
     }
   }
 }

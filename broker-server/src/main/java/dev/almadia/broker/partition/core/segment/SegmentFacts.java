@@ -34,7 +34,7 @@ public record SegmentFacts(
    * @param isBehind whether an upload waits, or a request for this partition has failed and not
    *     succeeded since
    * @param ageMs for how long a batch of the log has waited for the backup
-   * @param isLost whether a segment's object is known to be missing or damaged
+   * @param isLost whether a segment's object, or its file on all replicas, is missing or damaged
    */
   public record Store(
       boolean isRestoring,

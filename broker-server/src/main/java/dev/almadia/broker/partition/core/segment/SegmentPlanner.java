@@ -12,6 +12,7 @@ import dev.almadia.broker.partition.core.segment.SegmentFacts.Log;
 import dev.almadia.internal.v1.Segment;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Only compacted topics have jobs 5 and 6, and only compacted or tiered topics merge. {@link
  * CompactionRules}, {@link TieringRules} and {@link PlainRolls} say when a job is due. A pass is
  * the only job that removes records.
+ *
+ * <p>No job waits for one that cannot run. A kind of job that has failed pauses alone. Jobs leave
+ * out a lost segment, unless they serve a request, which then learns of the loss. A full list does
+ * not roll.
  */
 public final class SegmentPlanner {
   /** Retention drops whole segments, so a merged one spans at most this part of its time. */
@@ -61,7 +66,11 @@ public final class SegmentPlanner {
   }
 
   /** Chooses a job. No other job of the partition may be running. */
-  public Plan next(SegmentFacts facts, PlannerState state) {
+  public Plan next(SegmentFacts facts, PlannerState before) {
+    PlannerState state = before.at(facts.broker().nowNanos());
+    if (state.isPaused(Job.Kind.BASIC)) {
+      return new Plan(new Job.Nothing(), state);
+    }
     if (facts.store().isRestoring()) {
       return new Plan(new Job.Adopt(), state);
     }
@@ -92,14 +101,20 @@ public final class SegmentPlanner {
   private Plan nextCompacted(SegmentFacts facts, Log log, PlannerState before) {
     CompactionRules rules = CompactionRules.of(facts.topic(), limits);
     Moment now = momentOf(facts, log);
-    Segment unindexed = newestUnindexed(facts.list());
-    boolean isRequestReady = isRequestReady(facts, log, before);
+    Predicate<Segment> isLeftOut =
+        before.isRequestWaiting() ? segment -> false : facts.store().isLost();
+    Segment unindexed = newestUnindexed(facts.list(), isLeftOut);
+    boolean mayIndex = unindexed != null && !before.isPaused(Job.Kind.KEY_INDEX);
+    boolean mayPass = unindexed == null && !before.isPaused(Job.Kind.PASS);
+    boolean isRequestReady = mayPass && isRequestReady(facts, log, before);
     // Only uploaded records supersede, so that every manifest is a correct table.
+    SegmentList passed = isTiered(facts) ? facts.list().uploadedPart() : facts.list();
     PassPlan duePass =
-        before.pass() == PassStage.RUNNING || unindexed != null
+        before.pass() == PassStage.RUNNING || !mayPass
             ? null
-            : rules.pass(
-                isTiered(facts) ? facts.list().uploadedPart() : facts.list(), now, isRequestReady);
+            : isRequestReady
+                ? rules.pass(passed, now, true)
+                : rules.passWithout(facts.store().isLost(), passed, now, before.passedEnd());
     PassStage stage = nextStage(before.pass(), duePass != null);
     PlannerState state =
         before.with(
@@ -108,13 +123,13 @@ public final class SegmentPlanner {
               next.hasJustRolled = false;
             });
 
-    boolean rollYields = before.hasJustRolled() && (unindexed != null || state.hasPassTurn());
+    boolean rollYields = before.hasJustRolled() && (mayIndex || state.hasPassTurn());
     if (!rollYields && isCompactedRollDue(facts, log, state, rules)) {
       return new Plan(
           roll(log, NO_LIMIT, rules.oldMs(now), true),
           state.with(next -> next.hasJustRolled = true));
     }
-    if (unindexed != null) {
+    if (unindexed != null && mayIndex) {
       return new Plan(new Job.IndexKeys(unindexed), state);
     }
     if (stage == PassStage.RUNNING) {
@@ -124,13 +139,21 @@ public final class SegmentPlanner {
       return new Plan(new Job.Nothing(), state);
     }
     if (duePass != null) {
-      PlannerState running = state.with(next -> next.pass = PassStage.RUNNING);
+      PlannerState running =
+          state.with(
+              next -> {
+                next.pass = PassStage.RUNNING;
+                next.passedEnd = duePass.isMarked() ? 0 : duePass.endOffset();
+              });
       return new Plan(new Job.StartPass(duePass), isRequestReady ? serving(running) : running);
     }
     if (isRequestReady) {
       return new Plan(new Job.AnswerRequest(), serving(state));
     }
-    List<Segment> small = rules.merge(facts.list(), facts.store().isLost());
+    List<Segment> small =
+        state.isPaused(Job.Kind.MERGE)
+            ? List.of()
+            : rules.merge(facts.list(), facts.store().isLost());
     return new Plan(small.isEmpty() ? new Job.Nothing() : new Job.Merge(small, true), state);
   }
 
@@ -144,9 +167,7 @@ public final class SegmentPlanner {
 
   private static boolean isCompactedRollDue(
       SegmentFacts facts, Log log, PlannerState state, CompactionRules rules) {
-    // A full list gets room from the merges, so a roll must not fail in front of them.
-    LoggedBatch first =
-        facts.list().segments().size() < SegmentList.SEGMENTS_MAX ? log.firstRollable() : null;
+    LoggedBatch first = firstRollable(facts, log, state);
     return first != null
         && ((state.isRequestWaiting() && log.unrolledOffset() < state.waitingEnd())
             || log.hasTooManyKeys()
@@ -155,12 +176,19 @@ public final class SegmentPlanner {
             || rules.isRollDue(facts.list(), first, momentOf(facts, log)));
   }
 
+  /** Null if no roll can run. A full list gets room from merges and from retention. */
+  private static @Nullable LoggedBatch firstRollable(
+      SegmentFacts facts, Log log, PlannerState state) {
+    return facts.list().isFull() || state.isPaused(Job.Kind.ROLL) ? null : log.firstRollable();
+  }
+
   /** Whether a request waits, and a pass could now see all its records. */
   private static boolean isRequestReady(SegmentFacts facts, Log log, PlannerState state) {
-    if (!state.isRequestWaiting() || log.unrolledOffset() < state.waitingEnd()) {
+    SegmentList list = facts.list();
+    if (!state.isRequestWaiting()
+        || (log.unrolledOffset() < state.waitingEnd() && !list.isFull())) {
       return false;
     }
-    SegmentList list = facts.list();
     return !isTiered(facts)
         || list.isEmpty()
         || TieringRules.restoredEnd(list) >= Math.min(state.waitingEnd(), list.endOffset());
@@ -177,7 +205,10 @@ public final class SegmentPlanner {
   /** Compaction is late from its first job until it has nothing to do, or a pass ends. */
   private static Plan withDueTime(Plan plan, SegmentFacts facts) {
     PlannerState state = plan.state();
-    boolean isDue = !(plan.job() instanceof Job.Nothing) || state.pass() != PassStage.IDLE;
+    boolean isDue =
+        !(plan.job() instanceof Job.Nothing)
+            || state.pass() != PassStage.IDLE
+            || !state.pauses().isEmpty();
     long sinceNanos =
         state.dueSinceNanos() == PlannerState.NONE
             ? facts.broker().nowNanos()
@@ -187,9 +218,9 @@ public final class SegmentPlanner {
         state.with(next -> next.dueSinceNanos = isDue ? sinceNanos : PlannerState.NONE));
   }
 
-  private static @Nullable Segment newestUnindexed(SegmentList list) {
+  private static @Nullable Segment newestUnindexed(SegmentList list, Predicate<Segment> isLeftOut) {
     return Lists.reverse(list.segments()).stream()
-        .filter(segment -> !segment.hasKeys())
+        .filter(segment -> !segment.hasKeys() && !isLeftOut.test(segment))
         .findFirst()
         .orElse(null);
   }
@@ -208,7 +239,7 @@ public final class SegmentPlanner {
    * years. So the uploaded ones are merged.
    */
   private Plan nextTiered(SegmentFacts facts, Log log, PlannerState state) {
-    LoggedBatch first = log.firstRollable();
+    LoggedBatch first = firstRollable(facts, log, state);
     if (first != null
         && (log.needsCut().getAsBoolean()
             || isUploadDue(facts, first)
@@ -219,6 +250,7 @@ public final class SegmentPlanner {
     }
     SegmentList list = facts.list();
     if (list.equals(state.unmerged())
+        || state.isPaused(Job.Kind.MERGE)
         || facts.store().isBehind()
         || facts.broker().roomBytes() < 2 * limits.bytes()) {
       return new Plan(new Job.Nothing(), state);
@@ -233,12 +265,12 @@ public final class SegmentPlanner {
 
   /** Unless its log needs a cut, a plain topic rolls only when the broker has time and room. */
   private Plan nextPlain(SegmentFacts facts, Log log, PlannerState before) {
-    if (log.needsCut().getAsBoolean() && log.firstRollable() != null) {
+    if (log.needsCut().getAsBoolean() && firstRollable(facts, log, before) != null) {
       return new Plan(roll(log, NO_LIMIT, NO_LIMIT, false), before);
     }
     // This spares the read for a partition that has never had a segment's worth of records.
     boolean mayBeFull = limits.isFull(log.loggedBytes(), log.highWatermark());
-    LoggedBatch first = mayBeFull ? log.firstRollable() : null;
+    LoggedBatch first = mayBeFull ? firstRollable(facts, log, before) : null;
     if (first == null) {
       return new Plan(new Job.Nothing(), before);
     }

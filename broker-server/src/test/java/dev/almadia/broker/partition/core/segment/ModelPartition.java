@@ -16,8 +16,10 @@ import dev.almadia.v1.Compaction;
 import dev.almadia.v1.Tiering;
 import dev.almadia.v1.TopicConfig;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -57,6 +59,12 @@ final class ModelPartition {
   /** Whether a pass that is not thorough leaves superseded records. */
   boolean passLeavesSome;
 
+  /** The names of the lost segments. */
+  final Set<String> lost = new HashSet<>();
+
+  /** How far the append times are ahead of the monotonic clock. */
+  long aheadMs;
+
   int logReads;
   int passes;
 
@@ -68,6 +76,7 @@ final class ModelPartition {
   private long uploadedEnd;
   private PassPlan pass;
   private int stepsLeft;
+  private Job.Kind planned = Job.Kind.BASIC;
 
   static ModelPartition plain() {
     return new ModelPartition();
@@ -93,7 +102,7 @@ final class ModelPartition {
 
   ModelPartition append(int records) {
     for (int i = 0; i < records; i++) {
-      appendMs.add(nowMs);
+      appendMs.add(nowMs + aheadMs);
     }
     return this;
   }
@@ -110,7 +119,7 @@ final class ModelPartition {
 
   /** Adds the mark of a pass over all segments. */
   ModelPartition passed() {
-    PassPlan all = new PassPlan(list.segments(), true, 0, nowMs);
+    PassPlan all = new PassPlan(list.segments(), true, 0, nowMs, true);
     commit(SegmentChange.newBuilder().setCompaction(all.ended(list, false, nowMs)));
     return this;
   }
@@ -150,7 +159,19 @@ final class ModelPartition {
   /** The job that was planned last fails. */
   ModelPartition fail(boolean leavesFile) {
     hasUnlistedFile |= leavesFile;
-    state = state.afterFailure();
+    state = state.afterFailure(planned);
+    return this;
+  }
+
+  /** The job that was planned last fails for a reason that lasts. */
+  ModelPartition failAndPause() {
+    long untilNanos = TimeUnit.MILLISECONDS.toNanos(nowMs + LIMITS.retryMs());
+    state = state.afterPause(planned, untilNanos).afterRefusal();
+    return fail(false);
+  }
+
+  ModelPartition lose(int number) {
+    lost.add(list.segments().get(number).getName());
     return this;
   }
 
@@ -176,8 +197,8 @@ final class ModelPartition {
             isRestoring,
             unmarkedEnd,
             isStoreFailing,
-            batch -> nowMs - batch.appendTimeMs(),
-            segment -> false),
+            batch -> nowMs + aheadMs - batch.appendTimeMs(),
+            segment -> lost.contains(segment.getName())),
         new SegmentFacts.Broker(
             nowMs, ageMs -> nowMs, TimeUnit.MILLISECONDS.toNanos(nowMs), roomBytes, journalLoad),
         () ->
@@ -208,6 +229,7 @@ final class ModelPartition {
   Job plan() {
     SegmentPlanner.Plan plan = new SegmentPlanner(LIMITS).next(facts(), state);
     state = plan.state();
+    planned = plan.job().kind();
     return plan.job();
   }
 

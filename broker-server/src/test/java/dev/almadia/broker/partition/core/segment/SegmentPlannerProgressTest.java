@@ -30,18 +30,20 @@ class SegmentPlannerProgressTest {
             kinds.add(job.getClass());
             checkIsAllowed(job, partition);
             if (changesTheList(job) && random.nextInt(8) == 0) {
-              partition.fail(random.nextBoolean());
+              (random.nextBoolean() ? partition.failAndPause() : partition)
+                  .fail(random.nextBoolean());
             } else {
               partition.run(job);
             }
           }
 
-          partition.runUntilIdle();
+          partition.after(ModelPartition.LIMITS.retryMs()).runUntilIdle();
           assertThat(partition.hasUnlistedFile).as("an unlisted file").isFalse();
           assertThat(partition.state.hasWork()).as("work in %s", partition.state).isFalse();
           assertThat(partition.runUntilIdle()).isEmpty();
 
           partition.hold = RetentionHold.NONE;
+          partition.lost.clear();
           partition.firstOpenOffset = Long.MAX_VALUE;
           partition.after(MAX_AGE_MS).runUntilIdle();
           checkIsDone(partition);
@@ -117,7 +119,11 @@ class SegmentPlannerProgressTest {
       case 20 -> partition.roomBytes = random.nextBoolean() ? -1 : 1 << 30;
       case 21 -> partition.isStoreFailing = random.nextBoolean();
       case 22 -> partition.journalLoad = random.nextInt(3);
-      default -> {}
+      default -> {
+        if (!partition.list.isEmpty()) {
+          partition.lose(random.nextInt(partition.list.segments().size()));
+        }
+      }
     }
   }
 

@@ -96,6 +96,22 @@ class SegmentPlannerTest {
         arguments(
             "a roll leaves time to upload", tiered().append(1).after(UPLOAD_LAG_MS / 2), upload),
         arguments("a full segment rolls at once", tiered().append(FULL), upload),
+        arguments(
+            "a low disk rolls at once", with(tiered().append(1), p -> p.roomBytes = -1), upload),
+        arguments(
+            "a record from a clock that was ahead rolls by the time that it has waited",
+            with(tiered(), p -> p.aheadMs = 1L << 40).append(1).after(UPLOAD_LAG_MS / 2),
+            upload),
+        arguments(
+            "a store that is behind holds up no roll",
+            with(tiered().append(FULL), p -> p.isStoreFailing = true),
+            upload),
+        arguments(
+            "a merge leaves out a lost segment", tiered().segments(8, 1).lose(3), "MarkUploads"),
+        arguments(
+            "the segments behind a lost one merge",
+            tiered().segments(9, 1).lose(0),
+            "MarkUploads Merge"),
         arguments("a cut rolls at once", with(tiered().append(1), p -> p.queueBytes = 1), upload),
         arguments(
             "an open transaction stays in the log",
@@ -142,6 +158,19 @@ class SegmentPlannerTest {
         arguments(
             "a group holds a pass back",
             with(compacted().segments(1, FULL), p -> p.hold = new RetentionHold(0, Long.MAX_VALUE)),
+            ""),
+        arguments(
+            "a low disk rolls a tiered table at once",
+            with(compacted().tiering(true).append(1), p -> p.roomBytes = -1),
+            "Roll MarkUploads"),
+        arguments(
+            "a lost segment gets no key index, and the others are compacted once",
+            plain().segments(3, FULL).lose(1).compaction(true),
+            "IndexKeys IndexKeys " + PASS),
+        arguments("a lost segment alone needs no pass", compacted().segments(1, FULL).lose(0), ""),
+        arguments(
+            "a merge joins no uploaded segment with another",
+            compacted().segments(4, 1).uploadAndMark().segments(4, 1).passed(),
             ""),
         arguments("a request rolls first", compacted().append(1).request(), "Roll " + PASS),
         arguments(
@@ -325,9 +354,10 @@ class SegmentPlannerTest {
   }
 
   @Test
-  void aCompactedTopicWithAFullListMergesBeforeItRolls() {
+  void aFullListMergesBeforeItRollsAndLetsNoRequestWait() {
     ModelPartition partition = compacted().append(SegmentList.SEGMENTS_MAX + FULL);
-    Segment.Builder segment = Segment.newBuilder().setKeys(KeyCounts.getDefaultInstance());
+    Segment.Builder segment =
+        Segment.newBuilder().setKeys(KeyCounts.getDefaultInstance()).setUploaded(true);
     SegmentListState.Builder full = SegmentListState.newBuilder();
     for (int offset = 0; offset < SegmentList.SEGMENTS_MAX; offset++) {
       full.addSegments(segment.setFirstOffset(offset).setEndOffset(offset + 1));
@@ -335,6 +365,81 @@ class SegmentPlannerTest {
     partition.list = new SegmentList(full.build());
 
     assertThat(partition.passed().plan()).isInstanceOf(Job.Merge.class);
+    assertThat(partition.compaction(false).tiering(true).plan()).isInstanceOf(Job.Merge.class);
+    assertThat(startPass(partition.compaction(true).request()).isThorough()).isTrue();
+  }
+
+  @Test
+  void aRollThatAlwaysFailsLetsAPassRun() {
+    ModelPartition partition = compacted().segments(1, FULL).append(FULL);
+    for (int steps = 0; steps < 10; steps++) {
+      Job job = partition.grantTurn().plan();
+      if (job instanceof Job.Roll) {
+        partition.failAndPause();
+      } else {
+        partition.run(job);
+        partition.after(LIMITS.retryMs());
+      }
+    }
+    assertThat(partition.passes).isOne();
+  }
+
+  static Stream<Arguments> jobsThatFail() {
+    return Stream.of(
+        arguments(Job.Kind.KEY_INDEX, plain().segments(1, 1).compaction(true)),
+        arguments(Job.Kind.PASS, with(compacted().segments(1, FULL), p -> p.step())),
+        arguments(Job.Kind.MERGE, compacted().segments(8, 1).passed()),
+        arguments(Job.Kind.MERGE, tiered().segments(8, 1).uploadAndMark()));
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("jobsThatFail")
+  void aFailedJobPausesAndDelaysNoRoll(Job.Kind kind, ModelPartition partition) {
+    assertThat(partition.grantTurn().plan().kind()).isEqualTo(kind);
+
+    List<Job> meanwhile = partition.failAndPause().append(FULL).runUntilIdle();
+
+    assertThat(meanwhile).map(Job::kind).contains(Job.Kind.ROLL).doesNotContain(kind);
+    assertThat(partition.state.hasWork()).isTrue();
+    assertThat(partition.after(LIMITS.retryMs()).runUntilIdle()).map(Job::kind).contains(kind);
+  }
+
+  @Test
+  void aPassAroundALostSegmentAddsNoMarkAndKeepsTheTombstonesBehindIt() {
+    ModelPartition partition =
+        compacted().segments(3, FULL).passed().after(MAX_AGE_MS).segments(2, FULL).lose(1);
+
+    PassPlan around = startPass(partition);
+    partition.runUntilIdle();
+
+    assertThat(around.segments()).hasSize(4).doesNotContain(partition.list.segments().get(1));
+    assertThat(around.expiredBefore()).isEqualTo(FULL);
+    assertThat(partition.list.compactedBefore()).isEqualTo(3 * FULL);
+
+    partition.lost.clear();
+    partition.runUntilIdle();
+    assertThat(partition.list.compactedBefore()).isEqualTo(5 * FULL);
+  }
+
+  @Test
+  void aRequestTriesALostSegmentAndSoLearnsOfIt() {
+    ModelPartition partition = compacted().segments(2, FULL).lose(0).request();
+    assertThat(startPass(partition).segments()).hasSize(2);
+  }
+
+  @Test
+  void aListSaysThatItsUploadsMayLackKeysUntilTheyReachAnUnfinishedPass() {
+    ModelPartition partition =
+        compacted().segments(1, FULL).uploadAndMark().passed().segments(1, FULL);
+    assertThat(partition.list.mayRestoreWithoutKeys()).isFalse();
+
+    SegmentListState.Builder rewritten = partition.list.state().toBuilder();
+    rewritten.getCompactionBuilder().setUnfinishedPassEnd(2 * FULL);
+    partition.list = new SegmentList(rewritten.build());
+
+    assertThat(partition.list.mayRestoreWithoutKeys()).isTrue();
+    assertThat(partition.passed().list.mayRestoreWithoutKeys()).isTrue();
+    assertThat(partition.uploadAndMark().list.mayRestoreWithoutKeys()).isFalse();
   }
 
   @Test
