@@ -272,7 +272,7 @@ final class HealthCheck {
           Severity.SEVERITY_WARNING,
           nameOf(partition),
           name + " cannot roll or compact: " + report.getProblem(),
-          "check the disks of its replicas; it is tried again every few seconds");
+          "fix that cause, which may lie in a disk or in the object store; it is tried again every few seconds");
     } else if (report.getLateMs() > LATE_MS_MAX) {
       late.add(partition);
     }

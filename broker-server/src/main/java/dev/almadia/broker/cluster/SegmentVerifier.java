@@ -127,7 +127,7 @@ final class SegmentVerifier {
         ? null
         : BrokerError.of(
             ErrorReason.ERROR_REASON_DATA_CORRUPTION,
-            "The replica on broker " + broker + " is not whole: " + problem,
+            "Broker " + broker + " has found damage: " + problem,
             "broker_id",
             broker,
             "topic",
