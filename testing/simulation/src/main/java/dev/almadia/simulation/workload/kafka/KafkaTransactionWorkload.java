@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.kafka;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.server.RunningBroker;
@@ -13,7 +14,9 @@ import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.ClientWorld;
 import dev.almadia.simulation.workload.Workload;
 import dev.almadia.v1.Compaction;
+import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.GetLatestRequest;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
 import java.util.ArrayList;
@@ -58,6 +61,7 @@ public final class KafkaTransactionWorkload implements Workload {
       readers.add(new CommittedReader(world.newCaller(), ledger, partition, true));
       if (TopicCompaction.isOn(topic.config())) {
         ledger.logOf(partition).mayBeCompacted();
+        lookUp(world.newCaller(), partition);
       }
     }
   }
@@ -117,6 +121,35 @@ public final class KafkaTransactionWorkload implements Workload {
       }
     }
     caller.process().afterMillis(WATCH_MILLIS, this::watchReplicas);
+  }
+
+  /** Looks up keys, often behind another producer's open transaction. */
+  private void lookUp(Caller reader, int partition) {
+    if (world.isStopping()) {
+      return;
+    }
+    ByteString key = TransactionLedger.anyKey(reader.random());
+    long known =
+        Objects.requireNonNullElse(
+            ledger.recordsOf(partition).offsetsOf(key).floor(Long.MAX_VALUE), -1L);
+    Runnable again =
+        () ->
+            reader
+                .process()
+                .afterMillis(reader.random().between(1, 80), () -> lookUp(reader, partition));
+    reader.call(
+        ConsumerServiceGrpc.getGetLatestMethod(),
+        GetLatestRequest.newBuilder()
+            .setTopic(TransactionLedger.TOPIC)
+            .setPartition(partition)
+            .setKey(key)
+            .build(),
+        TransactionLedger.ask(reader, "GetLatest"),
+        response -> {
+          ledger.lookedUp(partition, key, known, response);
+          again.run();
+        },
+        problem -> again.run());
   }
 
   private static void create(Caller caller, SimCluster cluster, CreateTopicRequest request) {

@@ -7,8 +7,10 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.simulation.check.RecordLedger;
 import dev.almadia.simulation.check.SegmentLedger;
 import dev.almadia.simulation.cluster.SimCluster;
+import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.ClientWorld;
+import dev.almadia.v1.GetLatestResponse;
 import dev.almadia.v1.Record;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -74,6 +76,10 @@ final class TransactionLedger {
   static Caller.Ask ask(Caller caller, String method) {
     boolean isHasty = !caller.world().isStopping() && caller.random().chance(0.05);
     return new Caller.Ask(method, caller.broker(), isHasty ? 5 : CALL_MILLIS, false);
+  }
+
+  static ByteString anyKey(SimRandom random) {
+    return ByteString.copyFromUtf8("key-" + random.below(6));
   }
 
   SegmentLedger logOf(int partition) {
@@ -157,6 +163,34 @@ final class TransactionLedger {
                 }
               }
               return null;
+            }));
+  }
+
+  /**
+   * GetLatest gave this record, or none.
+   *
+   * @param known the key's newest committed offset when the call began; -1 if it had none
+   */
+  void lookedUp(int partition, ByteString key, long known, GetLatestResponse response) {
+    checks.add(
+        new Check(
+            "G15",
+            "a look-up gives the newest committed value",
+            () -> {
+              long offset = response.hasRecord() ? response.getOffset() : -1;
+              boolean isRight =
+                  offset < 0
+                      ? known < logOf(partition).startOffset()
+                      : offset >= known && recordsOf(partition).offsetsOf(key).contains(offset);
+              return isRight
+                  ? null
+                  : key.toStringUtf8()
+                      + " is at "
+                      + partition
+                      + "/"
+                      + offset
+                      + ", and was at "
+                      + known;
             }));
   }
 

@@ -250,7 +250,7 @@ final class TransactionalClient {
             .mapToObj(
                 i ->
                     Record.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("key-" + random.below(6)))
+                        .setKey(TransactionLedger.anyKey(random))
                         .setValue(
                             ByteString.copyFromUtf8(attempt.number + ":" + batchesLeft + "." + i))
                         .build())
