@@ -63,7 +63,7 @@ public final class LogSizes {
     return context
         .readPool()
         .supply(() -> measure(missing))
-        .thenCompose(refined -> refined)
+        .thenCompose(this::refine)
         .handle((ok, full) -> known(raftGroups));
   }
 
@@ -82,8 +82,7 @@ public final class LogSizes {
     return missing;
   }
 
-  /** The future ends when the sizes that need the object store are known too. */
-  private CompletableFuture<?> measure(List<Long> raftGroups) {
+  private Map<Long, Size> measure(List<Long> raftGroups) {
     Map<Long, Size> measured = new TreeMap<>();
     for (long raftGroup : raftGroups) {
       try {
@@ -100,6 +99,11 @@ public final class LogSizes {
       }
       sizes.putAll(measured);
     }
+    return measured;
+  }
+
+  /** Corrects the sizes that need the object store. */
+  private CompletableFuture<Void> refine(Map<Long, Size> measured) {
     ReadPool lane = context.readPool().newLane();
     return CompletableFuture.allOf(
         measured.entrySet().stream()

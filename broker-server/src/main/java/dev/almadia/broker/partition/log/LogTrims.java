@@ -52,8 +52,6 @@ public final class LogTrims {
   /** The clock skew between leaders stays below this. */
   private static final long FUTURE_MS_MIN = 1000;
 
-  private static final Predicate<Segment> NO_SEGMENT = segment -> false;
-
   /**
    * The first batch of a log.
    *
@@ -172,7 +170,7 @@ public final class LogTrims {
    * view.
    */
   public PartitionLog log(GroupView view) {
-    return of(view, segments.list(), AppendTimeBounds.ITSELF, NO_SEGMENT);
+    return of(view, segments.list(), AppendTimeBounds.ITSELF, any -> false);
   }
 
   /** The same, for an exact trim before an offset. Its look-ups may throw NotLoaded. */
@@ -283,14 +281,14 @@ public final class LogTrims {
   }
 
   private LoggedBatch readFirst(GroupView view, SegmentList list) {
-    PartitionLog log = of(view, list, AppendTimeBounds.ITSELF, NO_SEGMENT);
+    PartitionLog log = of(view, list, AppendTimeBounds.ITSELF, any -> false);
     long offset = unrolledOffset(view, list);
     boolean isListed = offset > view.logStartOffset();
     Entry entry = isListed && offset >= log.endOffset() ? null : entryAt(offset);
     LoggedBatch unrolled = entry == null ? null : unrolledPart(list, entry);
     LoggedBatch found =
         isListed || unrolled == null
-            ? segments.batchAt(list, view.logStartOffset(), NO_SEGMENT)
+            ? segments.batchAt(list, view.logStartOffset(), any -> false)
             : unrolled;
     if (log.isEmpty()) {
       return found; // it is not on this disk yet
@@ -362,7 +360,7 @@ public final class LogTrims {
     return segments.withList(
         list ->
             TrimPoint.beyond(
-                stablePart(of(view, list, timeBounds, NO_SEGMENT)),
+                stablePart(of(view, list, timeBounds, any -> false)),
                 limits,
                 end(view, limits),
                 hold));

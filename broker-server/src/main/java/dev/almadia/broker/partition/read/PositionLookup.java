@@ -145,28 +145,25 @@ public final class PositionLookup {
                       .setHiddenOffsets(visible - from)
                       .build();
               return query.getMeasured() && visible < end
-                  ? measured(found, leader, visible)
-                  : CompletableFuture.completedFuture(found);
+                  ? measured(found, partition.estimatedBacklog(view, visible))
+                  : found;
             })
-        .thenCompose(found -> found);
+        .thenCompose(
+            found -> {
+              long visible =
+                  Math.max(found.getOffset(), view.logStartOffset()) + found.getHiddenOffsets();
+              return query.getMeasured() && partition.segments().isOnlyUploaded(visible)
+                  ? partition.refine(
+                      leader.pool(), found, () -> measured(found, partition.backlog(view, visible)))
+                  : CompletableFuture.completedFuture(found);
+            });
   }
 
-  /** Adds the backlog from an offset on. Blocks. */
-  private CompletableFuture<FoundPlace> measured(
-      FoundPlace found, OffsetLookup.Leader leader, long offset) {
-    Partition partition = leader.partition();
-    Backlog estimate = partition.estimatedBacklog(leader.view(), offset);
-    CompletableFuture<Backlog> best =
-        partition.segments().isOnlyUploaded(offset)
-            ? partition.refine(
-                leader.pool(), estimate, () -> partition.backlog(leader.view(), offset))
-            : CompletableFuture.completedFuture(estimate);
-    return best.thenApply(
-        backlog ->
-            found.toBuilder()
-                .setBytes(backlog.bytes())
-                .setAgeMs(Math.max(0, broker.wallMillis() - backlog.appendTimeMs()))
-                .build());
+  private FoundPlace measured(FoundPlace found, Backlog backlog) {
+    return found.toBuilder()
+        .setBytes(backlog.bytes())
+        .setAgeMs(Math.max(0, broker.wallMillis() - backlog.appendTimeMs()))
+        .build();
   }
 
   private static boolean hasBacklog(WantedPlace query, long offset, GroupView view) {
