@@ -13,6 +13,7 @@ import dev.almadia.raft.core.config.GroupConfig;
  * @param synced whether an acknowledgement waits for fsync (QUORUM_SYNCED)
  * @param campaignAtOnce this replica should lead if the group is new
  * @param machine the state machine that gets the committed entries
+ * @param startTerm if the group is new, its leaders get higher terms than this
  */
 public record GroupSpec(
     long groupId,
@@ -20,4 +21,16 @@ public record GroupSpec(
     GroupConfig config,
     boolean synced,
     boolean campaignAtOnce,
-    StateMachine machine) {}
+    StateMachine machine,
+    long startTerm) {
+  /** A group whose terms begin at 1. */
+  public GroupSpec(
+      long groupId,
+      int selfId,
+      GroupConfig config,
+      boolean synced,
+      boolean campaignAtOnce,
+      StateMachine machine) {
+    this(groupId, selfId, config, synced, campaignAtOnce, machine, 0);
+  }
+}

@@ -129,9 +129,12 @@ final class PersistRound {
   }
 
   /** Starts a group in this round. */
-  void create(RoundOwner owner, NewReplica replica) {
+  void create(RoundOwner owner, NewReplica replica, long term) {
     Part part = part(owner);
     part.create = replica;
+    if (term > 0) {
+      part.hardState = new HardState(term, 0);
+    }
     part.synced = true;
   }
 

@@ -80,8 +80,8 @@ final class PersistRounds {
     return open.contains(groupId) || (inWriting != null && inWriting.contains(groupId));
   }
 
-  void create(RoundOwner owner, NewReplica replica) {
-    open.create(owner, replica);
+  void create(RoundOwner owner, NewReplica replica, long term) {
+    open.create(owner, replica, term);
   }
 
   void destroy(RoundOwner owner) {

@@ -338,7 +338,7 @@ public final class RaftShard implements RaftAgent {
       CreatingGroup group = new CreatingGroup(this, mailbox, spec);
       creating.put(groupId, group);
       parts.views().solved(groupId);
-      context.rounds.create(group, new NewReplica(spec.selfId(), spec.config()));
+      context.rounds.create(group, new NewReplica(spec.selfId(), spec.config()), spec.startTerm());
       return;
     }
     RestoredLog log = restored.log();
@@ -415,7 +415,7 @@ public final class RaftShard implements RaftAgent {
     if (former != null) {
       // Also says which life it was, should the store not be able to read it.
       context.rounds.create(
-          new DestroyedGroup(groupId), new NewReplica(former, GroupConfig.UNKNOWN));
+          new DestroyedGroup(groupId), new NewReplica(former, GroupConfig.UNKNOWN), 0);
       context.rounds.destroy(new DestroyedGroup(groupId));
     }
   }
@@ -424,7 +424,9 @@ public final class RaftShard implements RaftAgent {
   void activate(CreatingGroup group) {
     GroupSpec spec = group.spec();
     creating.remove(spec.groupId());
-    GroupSlot slot = new GroupSlot(context, spec, RestoredLog.empty(spec.selfId(), spec.config()));
+    GroupSlot slot =
+        new GroupSlot(
+            context, spec, RestoredLog.empty(spec.selfId(), spec.config(), spec.startTerm()));
     slot.setSynced(group.synced());
     start(slot, spec.groupId());
     if (spec.campaignAtOnce()) {

@@ -50,8 +50,13 @@ public record RestoredLog(
 
   /** State of a replica that was just created. */
   public static RestoredLog empty(int selfId, GroupConfig config) {
+    return empty(selfId, config, 0);
+  }
+
+  /** State of a replica that was just created in this term. */
+  public static RestoredLog empty(int selfId, GroupConfig config, long term) {
     return new RestoredLog(
-        HardState.INITIAL,
+        new HardState(term, 0),
         selfId,
         config,
         0,
