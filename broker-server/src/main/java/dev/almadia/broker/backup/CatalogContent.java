@@ -9,6 +9,8 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.Topics;
+import dev.almadia.broker.partition.tier.ReplacedPartitions;
+import dev.almadia.broker.queue.QueueServices;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.Catalog;
@@ -16,27 +18,50 @@ import dev.almadia.internal.v1.CatalogGroup;
 import dev.almadia.internal.v1.CatalogTopic;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.v1.PartitionSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Gathers what a catalog holds. Any thread; nothing blocks. */
 final class CatalogContent {
   private final BrokerContext broker;
   private final GroupCalls groups;
+  private final QueueServices queues;
   private final ObjectStoreConfig config;
 
-  CatalogContent(BrokerContext broker, GroupCalls groups, ObjectStoreConfig config) {
+  CatalogContent(
+      BrokerContext broker, GroupCalls groups, QueueServices queues, ObjectStoreConfig config) {
+    this.queues = queues;
     this.broker = broker;
     this.groups = groups;
     this.config = config;
   }
 
-  /** A deleted topic that may have objects stays in the catalog for a while. */
-  Catalog.Builder of(MetadataImage image, Catalog before) {
-    long nowMs = broker.wallMillis();
+  /** The present topics and rules, with the offsets of the catalog before. */
+  Catalog of(MetadataImage image, Catalog before) {
+    return of(
+        image,
+        before,
+        broker.wallMillis(),
+        broker.agingMillis(config.keepDeletedMs()) - config.keepDeletedMs());
+  }
+
+  /**
+   * A deleted topic that may have objects stays in the catalog for a while, and so does a Raft
+   * group that a restore has replaced.
+   *
+   * @param oldMs what was deleted until then is left out
+   */
+  static Catalog of(MetadataImage image, Catalog before, long nowMs, long oldMs) {
     Catalog.Builder catalog =
-        Catalog.newBuilder().setTimeMs(nowMs).setAccess(image.access().asChange());
+        Catalog.newBuilder()
+            .setTimeMs(nowMs)
+            .setAccess(image.access().asChange())
+            .addAllGroups(before.getGroupsList())
+            .addAllQueueGroups(QueueBackups.of(image, before));
     for (TopicImage topic : image.topics().values()) {
       if (!TopicNames.isInternal(topic.name())) {
         catalog
@@ -45,20 +70,72 @@ final class CatalogContent {
             .addAllGroupIds(topic.partitions().stream().map(PartitionImage::raftGroupId).toList());
       }
     }
-    long oldMs = broker.agingMillis(config.keepDeletedMs()) - config.keepDeletedMs();
+    Set<Long> kept = new HashSet<>();
     for (CatalogTopic topic : before.getTopicsList()) {
       long deletedMs = topic.getDeletedMs() == 0 ? nowMs : topic.getDeletedMs();
-      if (image.isDeleted(topic.getGroupIds(0))
+      if (isDeleted(image, topic)
           && TopicTiering.wasEverOn(topic.getTopic().getConfig())
           && deletedMs > oldMs) {
         catalog.addTopics(topic.toBuilder().setDeletedMs(deletedMs));
+        kept.addAll(topic.getGroupIdsList());
       }
     }
-    return catalog;
+    for (TopicImage topic : image.topics().values()) {
+      for (PartitionSource source : topic.config().getRestoredFrom().getPartitionsList()) {
+        if (source.getClusterId().equals(image.clusterId())
+            && image.isDeleted(source.getGroupId())
+            && source.getRestoreTimeMs() > oldMs
+            && kept.add(source.getGroupId())) {
+          catalog.addTopics(replaced(topic, source));
+        }
+      }
+    }
+    return catalog.build();
+  }
+
+  /** A topic also loses its first Raft group when that partition is restored in place. */
+  private static boolean isDeleted(MetadataImage image, CatalogTopic saved) {
+    TopicImage present = image.topic(saved.getTopic().getTopic());
+    return image.isDeleted(saved.getGroupIds(0))
+        && (present == null || present.topicId() != saved.getTopic().getTopicId());
+  }
+
+  /**
+   * No topic has a colon in its name. The Raft group's id tells two restores of a partition apart.
+   */
+  private static CatalogTopic.Builder replaced(TopicImage topic, PartitionSource source) {
+    CatalogTopic.Builder saved =
+        ReplacedPartitions.asTopic(topic, source.getGroupId())
+            .setDeletedMs(source.getRestoreTimeMs());
+    saved
+        .getTopicBuilder()
+        .setTopic(topic.name() + ":" + source.getPartition())
+        .setTopicId(source.getGroupId())
+        // Its manifest may name objects of earlier restores. References looks only at restored
+        // topics.
+        .getConfigBuilder()
+        .getRestoredFromBuilder()
+        .setClusterId(source.getClusterId())
+        .addGroupIds(source.getGroupId());
+    return saved;
+  }
+
+  /** Returns the catalog with the present offsets of consumer groups and queues. */
+  CompletableFuture<Catalog> readOffsets(Catalog before) {
+    return readGroups(before)
+        .thenCombine(
+            QueueBackups.read(broker, queues, before),
+            (consumers, queueGroups) ->
+                before.toBuilder()
+                    .clearGroups()
+                    .addAllGroups(consumers)
+                    .clearQueueGroups()
+                    .addAllQueueGroups(queueGroups)
+                    .build());
   }
 
   /** Reads the groups one by one. While a coordinator is down, the last offsets stay. */
-  CompletableFuture<List<CatalogGroup>> readOffsets(Catalog before) {
+  private CompletableFuture<List<CatalogGroup>> readGroups(Catalog before) {
     if (broker.image().topic(TopicNames.GROUPS) == null) {
       return CompletableFuture.completedFuture(List.of());
     }

@@ -52,6 +52,8 @@ import dev.almadia.v1.OperationResponse;
 import dev.almadia.v1.RebalanceRequest;
 import dev.almadia.v1.RecommissionBrokerRequest;
 import dev.almadia.v1.RecommissionBrokerResponse;
+import dev.almadia.v1.RestorePartitionRequest;
+import dev.almadia.v1.RestorePartitionResponse;
 import dev.almadia.v1.ServerLimits;
 import dev.almadia.v1.SetBalancingRequest;
 import dev.almadia.v1.TransferLeadershipRequest;
@@ -100,13 +102,16 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   private final OperationWaits operations;
   private final BrokerViews brokers;
   private final ClusterWatches watches;
-  private final UnsafeRecovery recovery;
+  private final Recoveries recoveries;
   private final HealthQueries health;
   private final MonitorQueries monitor;
 
+  /** The ways out of a loss of disks. */
+  record Recoveries(UnsafeRecovery unsafe, PartitionRestore restore) {}
+
   ClusterServiceImpl(
       ControlParts parts,
-      ReplicaReports reports,
+      Recoveries recoveries,
       ClusterFactsCollector collector,
       ClusterWatches watches,
       HealthQueries health) {
@@ -124,7 +129,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
     this.watches = watches;
     this.health = health;
     this.monitor = new MonitorQueries(context, parts.forwarder(), parts.load(), server.settings());
-    this.recovery = new UnsafeRecovery(parts, reports, collector);
+    this.recoveries = recoveries;
   }
 
   @Override
@@ -326,7 +331,13 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   @Override
   public void unsafeRecover(
       UnsafeRecoverRequest request, StreamObserver<UnsafeRecoverResponse> out) {
-    Answers.sendWhenDone(out, recovery.start(request));
+    Answers.sendWhenDone(out, recoveries.unsafe().start(request));
+  }
+
+  @Override
+  public void restorePartition(
+      RestorePartitionRequest request, StreamObserver<RestorePartitionResponse> out) {
+    Answers.sendWhenDone(out, recoveries.restore().start(request));
   }
 
   @Override

@@ -24,6 +24,7 @@ public final class ControlServices {
       ControlParts parts,
       TransactionLister transactions,
       QueueLister queues,
+      GroupRewinder groups,
       TopicServiceImpl topics) {
     ReplicaReports reports = new ReplicaReports(parts);
     ClusterFactsCollector collector = new ClusterFactsCollector(parts, reports);
@@ -35,7 +36,9 @@ public final class ControlServices {
     BindableService cluster =
         new ClusterServiceImpl(
             parts,
-            reports,
+            new ClusterServiceImpl.Recoveries(
+                new UnsafeRecovery(parts, reports, collector),
+                new PartitionRestore(parts, reports, groups)),
             collector,
             watches,
             new HealthQueries(parts, collector, watches, transactions, queues));

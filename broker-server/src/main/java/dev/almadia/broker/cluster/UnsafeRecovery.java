@@ -190,7 +190,7 @@ final class UnsafeRecovery {
               "field",
               "confirm"));
     }
-    if (plan.raftGroups().stream().allMatch(raftGroup -> raftGroup.survivor() == null)) {
+    if (!plan.hasEffect(image)) {
       return CompletableFuture.completedFuture(show(image, plan, Map.of()).build());
     }
     List<Integer> lost = request.getLostBrokerIdsList();
@@ -211,7 +211,9 @@ final class UnsafeRecovery {
                 force(others, lost)
                     .thenCompose(
                         problems -> {
-                          records.note(summary(others, problems));
+                          if (!others.isEmpty() || !metadata.isEmpty()) {
+                            records.note(summary(others, problems));
+                          }
                           return answer(image, plan, problems, operationId);
                         }));
   }

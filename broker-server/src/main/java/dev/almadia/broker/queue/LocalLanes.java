@@ -3,10 +3,14 @@ package dev.almadia.broker.queue;
 
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.partition.core.queue.LeaseToken;
 import dev.almadia.broker.partition.core.queue.Leasing;
 import dev.almadia.broker.partition.core.queue.QueueFacts;
 import dev.almadia.broker.partition.core.queue.QueueLeader;
+import dev.almadia.broker.partition.core.queue.QueueState;
 import dev.almadia.broker.partition.core.queue.StepDraft;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.routing.Async;
@@ -144,8 +148,21 @@ final class LocalLanes {
         .thenApply(all -> ReportLanesResponse.newBuilder().addAllLanes(all).build());
   }
 
-  private static CallLaneResponse glance(QueueLane lane) {
+  private CallLaneResponse glance(QueueLane lane) {
     CallLaneResponse.Builder answer = CallLaneResponse.newBuilder();
+    MetadataImage image = broker.image();
+    PartitionOfTopic placed = image.partitionOf(lane.partition.raftGroupId());
+    QueueImage queue = QueueImage.find(image, lane.group, lane.partition.raftGroupId());
+    if (placed != null && queue != null) {
+      QueueState applied =
+          lane.partition
+              .queues()
+              .applied()
+              .get(queue.start(placed.partition().partition()).getId());
+      if (applied != null) {
+        answer.setOldestOffset(applied.oldestOffset());
+      }
+    }
     lane.peek(QueueLeader::whyEmpty).ifPresent(answer::setReceived);
     return answer.setAvailable(lane.available()).build();
   }

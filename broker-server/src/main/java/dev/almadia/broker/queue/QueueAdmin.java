@@ -229,8 +229,8 @@ final class QueueAdmin {
 
   private StoredQueueGroup.Builder restarted(
       MetadataImage image, QueueImage asked, Map<Integer, Long> offsets) {
-    QueueImage old = QueueImage.find(image, asked.name(), asked.lane(0).getRaftGroupId());
-    if (old == null) {
+    QueueImage old = QueueImage.find(image, asked.name(), asked.topic().name());
+    if (old == null || old.topic().topicId() != asked.topic().topicId()) {
       throw new BrokerException(lookup.notFound(asked.name(), asked.topic().name()));
     }
     StoredQueue.Builder queue = old.queue().toBuilder().clearStarts();

@@ -3,6 +3,7 @@ package dev.almadia.broker.queue;
 
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.partition.core.queue.QueueState;
@@ -16,6 +17,7 @@ import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.CallLaneRequest;
 import dev.almadia.internal.v1.CallLaneResponse;
+import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.QueueLaneServiceGrpc;
 import dev.almadia.internal.v1.QueueStart;
 import dev.almadia.v1.CreateQueueGroupRequest;
@@ -29,14 +31,20 @@ import dev.almadia.v1.RedriveRequest;
 import dev.almadia.v1.RedriveResponse;
 import dev.almadia.v1.SettleRequest;
 import dev.almadia.v1.SettleResponse;
+import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** The part of a broker that is about queue groups. Made once, before the broker starts. */
 public final class QueueServices implements KafkaQueueCalls {
+  /** How long {@link #oldestOffsets} waits for a partition without a leader. */
+  private static final long OFFSETS_MS = 1_000;
+
   private final Leaders leaders;
   private final LocalPartitions partitions;
   private final QueueLanes lanes;
@@ -117,6 +125,25 @@ public final class QueueServices implements KafkaQueueCalls {
     QueueStart start = queue.start(placed.partition().partition());
     QueueState applied = partitions.get(raftGroupId).queues().applied().get(start.getId());
     return OptionalLong.of(applied == null ? start.getOffset() : applied.oldestOffset());
+  }
+
+  /**
+   * The oldest unfinished offsets of these lanes, from their leaders. A lane is missing if it has
+   * no leader, or has not begun. The future never fails.
+   */
+  public CompletableFuture<Map<LaneName, Long>> oldestOffsets(List<LaneName> names) {
+    return calls
+        .report(names, false, CallContext.detached(Caller.SYSTEM, Context.ROOT), OFFSETS_MS)
+        .thenApply(
+            reports -> {
+              Map<LaneName, Long> offsets = new HashMap<>();
+              for (int i = 0; i < reports.size(); i++) {
+                if (!reports.get(i).isRefused() && reports.get(i).value().hasOldestOffset()) {
+                  offsets.put(names.get(i), reports.get(i).value().getOldestOffset());
+                }
+              }
+              return offsets;
+            });
   }
 
   /**

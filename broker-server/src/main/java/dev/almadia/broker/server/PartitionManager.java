@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.LeaderCache;
 import dev.almadia.raft.core.config.GroupConfig;
@@ -141,6 +142,12 @@ final class PartitionManager implements MetadataListener {
       TopicImage now = after.topics().get(topic.name());
       if (now == null || now.topicId() != topic.topicId()) {
         topic.partitions().forEach(partition -> forget(partition.raftGroupId()));
+      } else if (now.revision() != topic.revision()) {
+        // A restore may have replaced a Raft group.
+        topic.partitions().stream()
+            .map(PartitionImage::raftGroupId)
+            .filter(after::isDeleted)
+            .forEach(this::forget);
       }
     }
     for (TopicImage topic : after.topics().values()) {
@@ -287,7 +294,8 @@ final class PartitionManager implements MetadataListener {
             isFirst ? GroupConfig.of(first) : GroupConfig.UNKNOWN,
             TopicConfigs.isSynced(topic.config()),
             isFirst && partition.createdWith().get(0) == replicaId,
-            newMachine(partition.raftGroupId())),
+            newMachine(partition.raftGroupId()),
+            TopicTiering.restoreInPlace(topic.config(), partition.partition()).getStartTerm()),
         null);
   }
 

@@ -20,7 +20,9 @@ import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.NoteForced;
 import dev.almadia.internal.v1.OperationRecord;
 import dev.almadia.internal.v1.RaiseFeatureLevel;
+import dev.almadia.internal.v1.RecordCatalog;
 import dev.almadia.internal.v1.RemoveBroker;
+import dev.almadia.internal.v1.RestorePartition;
 import dev.almadia.internal.v1.SetBrokerState;
 import dev.almadia.internal.v1.SetClusterConfig;
 import dev.almadia.internal.v1.SetMetadataVoters;
@@ -268,6 +270,25 @@ final class MetadataCommands {
     return MetadataCommand.newBuilder().setCreateTopic(create.setCreatedBy(access.principal()));
   }
 
+  private RestorePartition.Builder restore() {
+    GroupTarget.Builder target = target();
+    RestorePartition.Builder restore =
+        RestorePartition.newBuilder()
+            .setGroupId(target.getGroupId())
+            .setAssignment(Assignment.newBuilder().addAllBrokerIds(target.getBrokerIdsList()))
+            .setEndOffset(log.random.nextInt(99))
+            .setRequestedBy(access.principal());
+    restore
+        .getSourceBuilder()
+        .setClusterId(log.oneOf("released", "other"))
+        .setGroupId(target.getGroupId())
+        .setStartTerm(log.random.nextInt(20_000));
+    image().queueGroups().keySet().stream()
+        .filter(group -> log.random.nextBoolean())
+        .forEach(group -> restore.putQueueOffsets(group, log.random.nextInt(99)));
+    return restore;
+  }
+
   private AddPartitions.Builder growth() {
     String topic = topic();
     var known = image().topic(topic);
@@ -359,8 +380,17 @@ final class MetadataCommands {
   }
 
   private void any() {
-    int kind = log.random.nextInt(140);
-    if (kind >= 125) {
+    int kind = log.random.nextInt(146);
+    if (kind >= 143) {
+      add(MetadataCommand.newBuilder().setRestorePartition(restore()));
+    } else if (kind >= 140) {
+      add(
+          MetadataCommand.newBuilder()
+              .setRecordCatalog(
+                  RecordCatalog.newBuilder()
+                      .setEpoch(1 + log.random.nextInt(5))
+                      .setNumber(log.random.nextInt(99))));
+    } else if (kind >= 125) {
       add(QueueGroupCommands.any(log, image(), topic()));
     } else if (kind >= 110) {
       add(MetadataCommand.newBuilder().setChangeAccess(access.any()));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.released;
 
-import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
@@ -64,15 +63,21 @@ final class SegmentEntries {
     }
   }
 
-  /** Some changes are made for an earlier version of the list. */
+  /** Some changes are made for an earlier version of the list. The epoch changes now and then. */
   private SegmentChange.Builder change() {
     return SegmentChange.newBuilder()
-        .setVersion(list().version() - (log.random.nextInt(9) == 0 ? 1 : 0));
+        .setVersion(list().version() - (log.random.nextInt(9) == 0 ? 1 : 0))
+        .setEpoch(epoch());
+  }
+
+  /** The first entries have none, as below feature level 3. */
+  private int epoch() {
+    return (int) (log.lastIndex() / 200);
   }
 
   private Segment.Builder segment(long firstOffset, long endOffset) {
     return Segment.newBuilder()
-        .setName(list().newName(1, (int) log.lastIndex(), Lineage.NONE))
+        .setName(list().newName(1, (int) log.lastIndex(), epoch()))
         .setFirstOffset(firstOffset)
         .setEndOffset(endOffset)
         .setBytes(log.random.nextInt(9_999))

@@ -56,7 +56,8 @@ import picocli.CommandLine.Parameters;
       ReassignmentCommands.Move.class,
       MovesCommand.class,
       ReassignmentCommands.TransferLeader.class,
-      UnsafeRecoverCommand.class
+      UnsafeRecoverCommand.class,
+      RestoreCommand.class
     })
 @SuppressWarnings("unused") // Read by picocli.
 public final class PartitionsCommand {

@@ -106,11 +106,22 @@ final class UnsafeRecoverCommand extends ClientCommand {
   private int finish(Admin admin, UnsafeRecoverResponse done, boolean isWaiting) {
     Operation operation = done.getOperation();
     int exitCode = ExitCode.OK;
-    if (isWaiting) {
+    if (!done.hasOperation()) {
+      console.say("nothing was changed: none of these partitions has a replica that could go on");
+      exitCode = ExitCode.FAILED;
+    } else if (isWaiting) {
       operation = new OperationWait(console, global).await(admin, operation, waiting.atMost());
       exitCode = OperationView.exitCode(operation);
     } else {
       console.say(operation.getName() + " has begun; " + OperationWait.follow(operation));
+    }
+    long left =
+        done.getPartitionsList().stream().filter(one -> one.getSurvivorBrokerId() == 0).count();
+    if (left > 0) {
+      console.say(
+          "still without a leader: "
+              + Units.count(left, "partition")
+              + "; the plan has the next step for each");
     }
     if (global.format() != GlobalOptions.Format.table) {
       output().one(done.toBuilder().setOperation(operation).build(), new Table());

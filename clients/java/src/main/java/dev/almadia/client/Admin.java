@@ -58,6 +58,8 @@ import dev.almadia.v1.ResolveOffsetsRequest;
 import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.RestoreClusterRequest;
 import dev.almadia.v1.RestoreClusterResponse;
+import dev.almadia.v1.RestorePartitionRequest;
+import dev.almadia.v1.RestorePartitionResponse;
 import dev.almadia.v1.SetBalancingRequest;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
@@ -472,6 +474,18 @@ public final class Admin {
 
   private UnsafeRecoverResponse unsafeRecoverPage(UnsafeRecoverRequest request) {
     return order(ClusterServiceGrpc.getUnsafeRecoverMethod(), request, request.getValidateOnly());
+  }
+
+  /**
+   * Restores one partition from the object store, after all its replicas are lost for good. Records
+   * that were not uploaded are lost.
+   */
+  public RestorePartitionResponse restorePartition(
+      RestorePartitionRequest request, Duration deadline) {
+    var method = ClusterServiceGrpc.getRestorePartitionMethod();
+    return request.getValidateOnly()
+        ? calls.read(method, request, deadline, deadline)
+        : calls.write(method, request, deadline);
   }
 
   /** Describes an operation. */

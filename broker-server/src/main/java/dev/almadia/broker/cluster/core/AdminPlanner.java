@@ -13,6 +13,7 @@ import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.broker.metadata.core.OperationImage.Move;
 import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.RestoreAdvice;
 import dev.almadia.broker.metadata.core.TargetRules;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
@@ -211,8 +212,8 @@ public final class AdminPlanner {
     if (replicationFactor < 1) {
       return Decision.refuse(
           ClusterErrors.quorumAtRisk(
-              "The last replica cannot be removed: replication_factor must be at least 1;"
-                  + " to remove the data, delete the topic",
+              "The last replica cannot be removed: replication_factor must be at least 1; "
+                  + RestoreAdvice.of(image, topic, "N", "to remove the data, delete the topic"),
               "topics/" + name,
               topic.partitions().size()));
     }

@@ -6,6 +6,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage.Move;
 import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.RestoreAdvice;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.v1.Blocker;
 import java.util.ArrayList;
@@ -212,11 +213,14 @@ final class Blockers {
     NavigableSet<Integer> gone = facts.unreachable(brokersOf(partition));
     RaftGroupReport report = facts.reportOf(partition.raftGroupId());
     if (facts.leaderOf(partition.raftGroupId()) == 0) {
+      String restore =
+          RestoreAdvice.of(image, placed.topic(), String.valueOf(partition.partition()), "");
       add(
           placed.resource(),
           "NO_LEADER",
           "it has no leader" + (gone.isEmpty() ? "" : "; unreachable brokers: " + gone),
-          "bring back enough brokers for a majority of its replicas");
+          "bring back enough brokers for a majority of its replicas"
+              + (restore.isEmpty() ? "" : "; " + restore));
       return;
     }
     for (int replica : partition.target()) {

@@ -3,6 +3,9 @@ package dev.almadia.broker.cluster.core;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.RestoreAdvice;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.ReplicaId;
@@ -15,6 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -93,16 +97,48 @@ public record RecoveryPlan(List<RaftGroup> raftGroups, String confirm) {
     }
     for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       long raftGroupId = placed.partition().raftGroupId();
-      boolean hasNone = seen.getOrDefault(raftGroupId, List.of()).isEmpty();
-      if (hasNone && lost.containsAll(placed.partition().replicas())) {
-        String loss =
-            "all its records: no replica is left besides those on brokers "
-                + placed.partition().replicas()
-                + "; it stays without a leader, delete its topic";
-        raftGroups.put(raftGroupId, new RaftGroup(raftGroupId, null, List.of(), loss));
+      if (hasNoSurvivor(placed.partition(), lost, seen.getOrDefault(raftGroupId, List.of()))) {
+        raftGroups.put(
+            raftGroupId, new RaftGroup(raftGroupId, null, List.of(), wholeLossOf(image, placed)));
       }
     }
     return new RecoveryPlan(List.copyOf(raftGroups.values()), confirm(lost, raftGroups));
+  }
+
+  /** Whether each replica is on a lost broker, or is an empty one that has replaced a lost disk. */
+  private static boolean hasNoSurvivor(
+      PartitionImage partition, NavigableSet<Integer> lost, List<Replica> seen) {
+    Set<Integer> without = new TreeSet<>(lost);
+    seen.forEach(one -> without.add(one.brokerId()));
+    return seen.stream().allMatch(one -> one.lastIndex() == 0 && one.config().voters().isEmpty())
+        && without.containsAll(partition.replicas())
+        && lost.stream().anyMatch(partition::touches);
+  }
+
+  private static String wholeLossOf(MetadataImage image, PartitionOfTopic placed) {
+    String why = "no replica is left besides those on brokers " + placed.partition().replicas();
+    if (!TopicTiering.wasEverOn(placed.topic().config())) {
+      return "all its records: " + why + "; it stays without a leader, delete its topic";
+    }
+    return "the records that were not uploaded: "
+        + why
+        + "; keep its topic, and restore the others with "
+        + RestoreAdvice.command(
+            image, placed.topic().name(), String.valueOf(placed.partition().partition()))
+        + (RestoreAdvice.isInPlace(image, placed.topic()) ? " after this recovery" : "");
+  }
+
+  /**
+   * Whether the plan forces a Raft group, or gives up disks so that a partition can be restored.
+   */
+  public boolean hasEffect(MetadataImage image) {
+    return raftGroups.stream()
+        .anyMatch(
+            raftGroup -> {
+              PartitionOfTopic placed = image.partitionOf(raftGroup.raftGroupId());
+              return raftGroup.survivor() != null
+                  || (placed != null && RestoreAdvice.isInPlace(image, placed.topic()));
+            });
   }
 
   private static @Nullable RaftGroup raftGroupOf(long raftGroupId, List<Replica> seen) {

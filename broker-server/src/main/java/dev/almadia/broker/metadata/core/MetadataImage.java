@@ -140,7 +140,10 @@ public record MetadataImage(
     return operations.values().stream().filter(OperationImage::isRunning).toList();
   }
 
-  /** Whether this Raft group was a partition of a deleted topic. Its id is never used again. */
+  /**
+   * Whether this Raft group was deleted with its topic, or replaced by a restore. Its id is never
+   * used again.
+   */
   public boolean isDeleted(long raftGroupId) {
     return raftGroupId >= FIRST_PARTITION_RAFT_GROUP
         && raftGroupId < nextRaftGroupId

@@ -57,6 +57,7 @@ public final class MetadataImages {
         edit.recordCatalog(command.getRecordCatalog());
         yield Decision.ok();
       }
+      case RESTORE_PARTITION -> RecoveryChanges.restore(edit, command.getRestorePartition());
       case COMMAND_NOT_SET ->
           Decision.refuse(Errors.invalid("command", "", "is not known to this version"));
     };

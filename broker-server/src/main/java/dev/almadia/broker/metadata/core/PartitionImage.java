@@ -14,7 +14,8 @@ import java.util.TreeSet;
  * replica is never confused with its successor on the same broker.
  *
  * @param partition number, from 0
- * @param raftGroupId its Raft group, from {@link MetadataImage#FIRST_PARTITION_RAFT_GROUP}
+ * @param raftGroupId its Raft group, from {@link MetadataImage#FIRST_PARTITION_RAFT_GROUP}; a
+ *     restore in place gives it another
  * @param target replica ids that the Raft group should have; the first is the preferred leader
  * @param leaving replica ids that may still exist; destroyed once the Raft group has removed them
  * @param lives by broker: all lower lives have ended; brokers in their first life are missing

@@ -5,7 +5,9 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.QueueErrors;
 import dev.almadia.broker.core.TopicErrors;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.internal.v1.QueueStart;
+import dev.almadia.internal.v1.RestorePartition;
 import dev.almadia.internal.v1.StoredQueue;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import java.util.Collection;
@@ -88,6 +90,33 @@ final class QueueGroupChanges {
     return edit.queueGroups().remove(group) == null
         ? Decision.refuse(QueueErrors.notFound(group))
         : Decision.ok();
+  }
+
+  /** A restored partition has no state of its queues, so each starts anew there. */
+  static void restartQueues(ImageEdit edit, PartitionOfTopic restored, RestorePartition command) {
+    int number = restored.partition().partition();
+    for (StoredQueueGroup group : edit.before().queueGroups().values()) {
+      QueueImage old = QueueImage.find(edit.before(), group.getGroup(), restored.topic().name());
+      if (old != null) {
+        long offset = command.getQueueOffsetsOrDefault(old.name(), old.start(number).getOffset());
+        StoredQueue.Builder queue =
+            old.queue().toBuilder()
+                .clearStarts()
+                .addAllStarts(old.starts())
+                .setStarts(
+                    number,
+                    QueueStart.newBuilder()
+                        .setId(edit.index())
+                        .setOffset(Math.min(offset, command.getEndOffset())));
+        edit.queueGroups()
+            .put(
+                old.name(),
+                group.toBuilder()
+                    .setQueues(group.getQueuesList().indexOf(old.queue()), queue)
+                    .setRevision(edit.index())
+                    .build());
+      }
+    }
   }
 
   /** A deleted topic takes its queues along. */

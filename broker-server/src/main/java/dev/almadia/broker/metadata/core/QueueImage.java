@@ -8,6 +8,7 @@ import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.QueueConfig;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** One queue group on one topic, at one revision of the metadata. */
@@ -89,6 +90,25 @@ public record QueueImage(StoredQueueGroup group, StoredQueue queue, TopicImage t
     return partition < queue.getStartsCount()
         ? queue.getStarts(partition)
         : QueueStart.newBuilder().setId(queue.getId()).build();
+  }
+
+  /**
+   * The offset that a catalog has for a partition. It is the queue's start if the catalog lacks the
+   * group, or is from before a reset.
+   */
+  public long savedOffset(@Nullable StoredQueueGroup saved, int partition) {
+    StoredQueue known = saved == null ? null : queueOf(saved, topic.name());
+    QueueStart start = start(partition);
+    return known != null
+            && partition < known.getStartsCount()
+            && known.getStarts(partition).getId() == start.getId()
+        ? known.getStarts(partition).getOffset()
+        : start.getOffset();
+  }
+
+  /** The starts in all partitions, by number. */
+  public List<QueueStart> starts() {
+    return IntStream.range(0, topic.partitions().size()).mapToObj(this::start).toList();
   }
 
   public LaneName lane(int partition) {

@@ -22,7 +22,14 @@ public final class TargetRules {
     if (ids.isEmpty()) {
       return Decision.refuse(
           ClusterErrors.quorumAtRisk(
-              "The last replica of " + placed.resource() + " cannot be removed; delete the topic",
+              "The last replica of "
+                  + placed.resource()
+                  + " cannot be removed; "
+                  + RestoreAdvice.of(
+                      image,
+                      placed.topic(),
+                      String.valueOf(placed.partition().partition()),
+                      "delete the topic"),
               placed.resource(),
               1));
     }

@@ -141,8 +141,7 @@ final class TopicChanges {
     return Decision.ok();
   }
 
-  private static Decision<Ok> check(
-      MetadataImage image, Assignment assignment, int replicationFactor) {
+  static Decision<Ok> check(MetadataImage image, Assignment assignment, int replicationFactor) {
     List<Integer> ids = assignment.getBrokerIdsList();
     if (ids.size() != replicationFactor
         || ids.isEmpty()

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.v1.PartitionSource;
 import dev.almadia.v1.TopicConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * A topic as metadata knows it.
@@ -125,6 +127,35 @@ public record TopicImage(
         labels,
         changed,
         revision,
+        index,
+        createTimeMs,
+        createdBy,
+        growths);
+  }
+
+  /**
+   * Returns the topic with a partition that was restored in place. The new etag refuses an update
+   * that would drop the source.
+   */
+  TopicImage withRestored(PartitionImage restored, PartitionSource source, long index) {
+    List<PartitionImage> all = new ArrayList<>(partitions);
+    all.set(restored.partition(), restored);
+    Map<Integer, PartitionSource> sources = new TreeMap<>();
+    config
+        .getRestoredFrom()
+        .getPartitionsList()
+        .forEach(one -> sources.put(one.getPartition(), one));
+    sources.put(source.getPartition(), source);
+    TopicConfig.Builder changed = config.toBuilder();
+    changed.getRestoredFromBuilder().clearPartitions().addAllPartitions(sources.values());
+    return new TopicImage(
+        name,
+        topicId,
+        replicationFactor,
+        changed.build(),
+        labels,
+        all,
+        index,
         index,
         createTimeMs,
         createdBy,

@@ -12,6 +12,7 @@ import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.PartitionToSeal;
 import dev.almadia.internal.v1.SealedPartition;
+import dev.almadia.v1.PartitionSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -31,9 +32,13 @@ public final class GrownTopics {
   /** Entries of each cache. A miss costs one call to each leading broker. */
   private static final int CACHED_MAX = 10_000;
 
-  private record Growth(long topicId, int number) {
+  /** A partition that is restored in place has lost its seals, and must be asked again. */
+  private record Growth(long topicId, int number, List<PartitionSource> restored) {
     Growth(TopicImage topic) {
-      this(topic.topicId(), topic.growthCount());
+      this(
+          topic.topicId(),
+          topic.growthCount(),
+          topic.config().getRestoredFrom().getPartitionsList());
     }
   }
 

@@ -59,7 +59,11 @@ public enum Feature {
   /** A list says how far a pass has looked before that ends, so a restore knows what it lacks. */
   UNFINISHED_PASSES("unfinished-passes", 3),
   /** Lists and catalogs record their epochs, which proves whose an object is. */
-  LINEAGE("lineage", 3);
+  LINEAGE("lineage", 3),
+  /** A partition whose replicas are all lost can be restored in place. */
+  PARTITION_RESTORES("partition-restores", 3),
+  /** Catalogs hold the queue groups. */
+  QUEUE_BACKUPS("queue-backups", 3);
 
   private final String apiName;
   private final int level;

@@ -62,14 +62,23 @@ public final class TopicTiering {
   /** Where a partition was restored from; null if it was not. */
   public static @Nullable Source sourceOf(TopicConfig config, int partition) {
     RestoreSource from = config.getRestoredFrom();
-    for (PartitionSource one : from.getPartitionsList()) {
-      if (one.getPartition() == partition) {
-        return new Source(one.getClusterId(), one.getGroupId());
-      }
+    PartitionSource inPlace = restoreInPlace(config, partition);
+    if (inPlace.getGroupId() != 0) {
+      return new Source(inPlace.getClusterId(), inPlace.getGroupId());
     }
     return partition < from.getGroupIdsCount()
         ? new Source(from.getClusterId(), from.getGroupIds(partition))
         : null;
+  }
+
+  /** A partition's last restore in place; the default instance if it had none. */
+  public static PartitionSource restoreInPlace(TopicConfig config, int partition) {
+    for (PartitionSource one : config.getRestoredFrom().getPartitionsList()) {
+      if (one.getPartition() == partition) {
+        return one;
+      }
+    }
+    return PartitionSource.getDefaultInstance();
   }
 
   /** Makes the command that creates a topic restore it. */

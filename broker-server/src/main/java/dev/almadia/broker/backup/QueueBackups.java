@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.backup;
+
+import com.google.common.collect.Lists;
+import dev.almadia.broker.cluster.ControlContext;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicQueries;
+import dev.almadia.broker.queue.QueueServices;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.internal.v1.Catalog;
+import dev.almadia.internal.v1.LaneName;
+import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.StoredQueue;
+import dev.almadia.internal.v1.StoredQueueGroup;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Puts queue groups into catalogs, and restores them. Of a queue's progress it keeps only the
+ * oldest unfinished offset of each partition. Any thread; nothing blocks.
+ */
+final class QueueBackups {
+  /** One request asks this many lanes. */
+  private static final int LANES_AT_ONCE = 2_000;
+
+  private QueueBackups() {}
+
+  /** The queue groups of a catalog, with the offsets of the catalog before it. */
+  static List<StoredQueueGroup> of(MetadataImage image, Catalog before) {
+    return of(image, before, Map.of());
+  }
+
+  /** The same with the present offsets. While a leader is down, its last ones stay. */
+  static CompletableFuture<List<StoredQueueGroup>> read(
+      BrokerContext broker, QueueServices queues, Catalog before) {
+    MetadataImage image = broker.image();
+    List<LaneName> lanes =
+        groupsOf(image).stream()
+            .flatMap(group -> QueueImage.of(image, group).stream())
+            .flatMap(
+                queue ->
+                    IntStream.range(0, queue.topic().partitions().size()).mapToObj(queue::lane))
+            .toList();
+    Map<LaneName, Long> read = new HashMap<>();
+    return Async.inTurn(
+            broker,
+            Lists.partition(lanes, LANES_AT_ONCE),
+            some -> queues.oldestOffsets(some).thenAccept(read::putAll))
+        .thenApply(ok -> of(image, before, read));
+  }
+
+  private static Collection<StoredQueueGroup> groupsOf(MetadataImage image) {
+    return Features.isUsed(Feature.QUEUE_BACKUPS, image) ? image.queueGroups().values() : List.of();
+  }
+
+  static List<StoredQueueGroup> of(MetadataImage image, Catalog before, Map<LaneName, Long> read) {
+    Map<String, StoredQueueGroup> known =
+        before.getQueueGroupsList().stream()
+            .collect(Collectors.toMap(StoredQueueGroup::getGroup, Function.identity()));
+    List<StoredQueueGroup> all = new ArrayList<>();
+    for (StoredQueueGroup group : groupsOf(image)) {
+      StoredQueueGroup.Builder saved = group.toBuilder().clearRevision().clearQueues();
+      for (QueueImage queue : QueueImage.of(image, group)) {
+        StoredQueue.Builder one = queue.queue().toBuilder().clearStarts();
+        for (int partition = 0; partition < queue.topic().partitions().size(); partition++) {
+          long last = queue.savedOffset(known.get(queue.name()), partition);
+          one.addStarts(
+              queue.start(partition).toBuilder()
+                  .setOffset(read.getOrDefault(queue.lane(partition), last)));
+        }
+        saved.addQueues(one);
+      }
+      all.add(saved.build());
+    }
+    return all;
+  }
+
+  /**
+   * Creates a catalog's queue groups, after its topics. A group that exists stays as it is.
+   *
+   * @param ends of the restored partitions, by Raft group
+   */
+  static CompletableFuture<Ok> restore(
+      ControlContext context, Catalog catalog, Map<Long, Long> ends) {
+    return Async.inTurn(
+        context,
+        catalog.getQueueGroupsList(),
+        saved ->
+            context.image().queueGroups().containsKey(saved.getGroup())
+                ? CompletableFuture.completedFuture(Ok.OK)
+                : context
+                    .proposeMetadata(
+                        MetadataCommand.newBuilder()
+                            .setTimeMs(context.wallMillis())
+                            .setPutQueueGroup(restored(context.image(), catalog, saved, ends))
+                            .build())
+                    .thenApply(result -> result.outcome().value()));
+  }
+
+  /** The group with this cluster's topics, as a command creates it. */
+  static StoredQueueGroup restored(
+      MetadataImage image, Catalog catalog, StoredQueueGroup saved, Map<Long, Long> ends) {
+    // A dead-letter topic that was deleted stays unset: a later one of its name may have other
+    // readers.
+    String target = saved.getConfig().getDeadLetterTopic();
+    boolean hasTarget =
+        catalog.getTopicsList().stream()
+            .anyMatch(
+                one ->
+                    one.getDeletedMs() == 0
+                        && one.getTopic().getTopicId() == saved.getDeadLetterTopicId());
+    StoredQueueGroup.Builder group =
+        saved.toBuilder()
+            .clearQueues()
+            .setDeadLetterTopicId(
+                hasTarget ? TopicQueries.topic(image, target).value().topicId() : 0);
+    for (StoredQueue queue : saved.getQueuesList()) {
+      TopicImage topic = TopicQueries.topic(image, queue.getTopic()).value();
+      StoredQueue.Builder here =
+          group.addQueuesBuilder().setTopic(topic.name()).setTopicId(topic.topicId());
+      for (int number = 0;
+          number < Math.min(queue.getStartsCount(), topic.partitions().size());
+          number++) {
+        // A topic without tiering came back empty, so all its records are new.
+        long end =
+            topic.config().hasRestoredFrom()
+                ? ends.getOrDefault(topic.partitions().get(number).raftGroupId(), 0L)
+                : 0;
+        here.addStartsBuilder().setOffset(Math.min(end, queue.getStarts(number).getOffset()));
+      }
+    }
+    return group.build();
+  }
+}

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.cluster;
+
+import dev.almadia.broker.cluster.core.PartitionRestoreRules;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.metadata.core.topics.TopicTiering.Source;
+import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.TieringRules;
+import dev.almadia.broker.partition.core.segment.TieringRules.Manifest;
+import dev.almadia.broker.partition.tier.Backups;
+import dev.almadia.broker.partition.tier.Bucket;
+import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
+import dev.almadia.broker.partition.tier.ReplacedPartitions;
+import dev.almadia.broker.routing.LeaderCall;
+import dev.almadia.broker.routing.RetryBudget;
+import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.Catalog;
+import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.RestorePartition;
+import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.v1.ClusterServiceGrpc;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.RestorePartitionRequest;
+import dev.almadia.v1.RestorePartitionResponse;
+import dev.almadia.v1.RestoredTopic;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Serves RestorePartition on the metadata leader. Any thread; nothing blocks.
+ *
+ * <ol>
+ *   <li>Each broker that may hold a replica must say that it is empty.
+ *   <li>The manifest gives the end of the restored records.
+ *   <li>Consumer groups go back to that end. Afterwards, new records could take their offsets
+ *       before they read again.
+ *   <li>One command gives the partition a new Raft group, which adopts the records as in any
+ *       restore.
+ * </ol>
+ *
+ * <p>If the call fails midway, the operator repeats it.
+ */
+final class PartitionRestore {
+  private static final long ROUTE_MS = 5_000;
+  private static final long RESTORE_MS = TimeUnit.MINUTES.toMillis(10);
+
+  private final ControlParts parts;
+  private final ControlContext context;
+  private final ReplicaReports reports;
+  private final GroupRewinder groups;
+  private final TopicRestores restores;
+  private final MetadataChanges changes;
+  private final Bucket bucket;
+
+  /** What the store has of the lost partition. */
+  private record Backup(Source source, Manifest manifest) {}
+
+  PartitionRestore(ControlParts parts, ReplicaReports reports, GroupRewinder groups) {
+    this.parts = parts;
+    this.context = parts.context();
+    this.reports = reports;
+    this.groups = groups;
+    this.restores = new TopicRestores(parts);
+    this.changes = new MetadataChanges(parts);
+    this.bucket = parts.partitions().segments().bucket();
+  }
+
+  /** Call it on the thread of the call's handler. */
+  CompletableFuture<RestorePartitionResponse> start(RestorePartitionRequest request) {
+    CallContext call = CallContext.current();
+    // An older leader does not know this call.
+    Features.check(Feature.PARTITION_RESTORES, context.image()).require();
+    return LeaderCall.start(
+        context,
+        call.hop(),
+        call.context(),
+        RetryBudget.of(context, call.deadline(), ROUTE_MS),
+        new LeaderCall.Steps<>() {
+          @Override
+          public Route route() {
+            return parts.router().routeMetadata(call.hop());
+          }
+
+          @Override
+          public CompletableFuture<RestorePartitionResponse> runLocally(Route.Local leader) {
+            return context
+                .metadataBarrier(call.deadline())
+                .thenCompose(ok -> new Run(request, call.requestedBy()).run());
+          }
+
+          @Override
+          public CompletableFuture<RestorePartitionResponse> forward(int brokerId) {
+            return parts
+                .forwarder()
+                .unary(
+                    Forwarder.Destination.of(brokerId).onBehalfOf(call.caller()),
+                    ClusterServiceGrpc.getRestorePartitionMethod(),
+                    request,
+                    request.getValidateOnly() ? Forwarder.Effect.READ : Forwarder.Effect.WRITE,
+                    call.deadline() == null ? context.deadlineAfter(RESTORE_MS) : call.deadline());
+          }
+        });
+  }
+
+  /** One restore. Its steps run one at a time. */
+  private final class Run {
+    private final RestorePartitionRequest request;
+    private final MetadataImage image = context.image();
+    private final PartitionOfTopic lost;
+    private final long raftGroupId;
+    private final RestorePartition.Builder command = RestorePartition.newBuilder();
+    private final RestorePartitionResponse.Builder response = RestorePartitionResponse.newBuilder();
+
+    Run(RestorePartitionRequest request, String requestedBy) {
+      this.request = request;
+      this.lost =
+          PartitionRestoreRules.find(image, request.getTopic(), request.getPartition()).value();
+      this.raftGroupId = lost.partition().raftGroupId();
+      command.setGroupId(raftGroupId).setRequestedBy(requestedBy);
+    }
+
+    CompletableFuture<RestorePartitionResponse> run() {
+      return reports
+          .ask(PartitionRestoreRules.holders(image, lost.partition()), List.of(raftGroupId))
+          .thenAccept(
+              found -> {
+                PartitionRestoreRules.checkLost(
+                        image, lost, broker -> found.of(broker, raftGroupId))
+                    .require();
+                command.setAssignment(
+                    PartitionRestoreRules.place(image, lost, context::isReachable).value());
+              })
+          .thenCompose(
+              checked ->
+                  bucket
+                      .call(Lane.UPKEEP, this::readBackup)
+                      .exceptionallyCompose(TopicRestores::refusal))
+          .thenCompose(this::plan)
+          .thenCompose(planned -> planQueues())
+          .thenCompose(
+              planned -> groups.rewind(lost, command.getEndOffset(), request.getValidateOnly()))
+          .thenCompose(
+              rewound -> {
+                response
+                    .setRewoundGroups(rewound)
+                    .setEndOffset(command.getEndOffset())
+                    .addAllBrokerIds(command.getAssignment().getBrokerIdsList())
+                    .setQueueGroups(command.getQueueOffsetsCount());
+                return request.getValidateOnly()
+                    ? CompletableFuture.completedFuture(response.build())
+                    : propose();
+              });
+    }
+
+    private Backup readBackup(ObjectStore store) {
+      Source source =
+          ReplacedPartitions.backupOf(
+              store,
+              new Source(image.clusterId(), raftGroupId),
+              TopicTiering.sourceOf(lost.topic().config(), request.getPartition()));
+      return new Backup(
+          source,
+          Backups.manifest(store, new ObjectKeys(source.clusterId()), source.raftGroupId(), ""));
+    }
+
+    private CompletableFuture<Void> plan(Backup backup) {
+      Source source = backup.source();
+      SegmentList list = backup.manifest().list();
+      long knownTerm =
+          Math.max(list.state().getTerm(), parts.router().leaderOf(raftGroupId).term());
+      command
+          .setEndOffset(TieringRules.restoredEnd(list))
+          .getSourceBuilder()
+          .setClusterId(source.clusterId())
+          .setGroupId(source.raftGroupId())
+          .setStartTerm(PartitionRestoreRules.startTerm(lost, knownTerm));
+      return restores
+          .plan(
+              CreateTopicRequest.getDefaultInstance(),
+              source.clusterId(),
+              ReplacedPartitions.asTopic(lost.topic(), source.raftGroupId()).build())
+          .thenAccept(
+              plan -> {
+                RestoredTopic.Builder report = plan.report().toBuilder();
+                if (backup.manifest().key().isEmpty() && report.getBytes() == 0) {
+                  throw Backups.notSaved(request.getTopic() + "/" + request.getPartition());
+                }
+                if (report.getIncompletePartitionsCount() > 0) {
+                  report
+                      .clearIncompletePartitions()
+                      .addIncompletePartitions(request.getPartition());
+                }
+                response.setRestored(report);
+              });
+    }
+
+    private CompletableFuture<Void> planQueues() {
+      CompletableFuture<Catalog> saved =
+          image.queueGroups().isEmpty()
+              ? CompletableFuture.completedFuture(Catalog.getDefaultInstance())
+              : bucket
+                  .call(Lane.UPKEEP, store -> Backups.newestCatalog(store, bucket.keys()))
+                  .exceptionallyCompose(TopicRestores::refusal);
+      return saved.thenAccept(
+          catalog ->
+              command.putAllQueueOffsets(PartitionRestoreRules.queueOffsets(image, lost, catalog)));
+    }
+
+    private CompletableFuture<RestorePartitionResponse> propose() {
+      return context
+          .proposeMetadata(
+              MetadataCommand.newBuilder()
+                  .setTimeMs(context.wallMillis())
+                  .setRestorePartition(command)
+                  .build())
+          .thenAccept(result -> result.outcome().require())
+          .thenCompose(applied -> changes.awaitPropagation())
+          .thenApply(known -> response.build());
+    }
+  }
+}
