@@ -6,6 +6,7 @@ import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.segment.SegmentJobs;
+import dev.almadia.broker.queue.QueueServices;
 import dev.almadia.v1.DiscardOtherHistoriesRequest;
 import dev.almadia.v1.DiscardOtherHistoriesResponse;
 import dev.almadia.v1.RestoreClusterRequest;
@@ -19,8 +20,13 @@ public final class BackupServices implements BackupCalls {
   private final HistoryDiscard discard;
 
   public BackupServices(
-      ControlParts parts, SegmentJobs segments, GroupCalls groups, PositionLookup positions) {
-    this.catalogs = new Catalogs(parts.context(), parts.partitions().segments().bucket(), groups);
+      ControlParts parts,
+      SegmentJobs segments,
+      GroupCalls groups,
+      PositionLookup positions,
+      QueueServices queues) {
+    this.catalogs =
+        new Catalogs(parts.context(), parts.partitions().segments().bucket(), groups, queues);
     this.restore = new ClusterRestore(parts, groups, positions);
     this.discard = new HistoryDiscard(parts, segments, catalogs);
   }

@@ -18,6 +18,7 @@ import dev.almadia.broker.partition.tier.Document;
 import dev.almadia.broker.partition.tier.Documents;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.StoreMarker;
+import dev.almadia.broker.queue.QueueServices;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Retryable;
@@ -62,11 +63,11 @@ public final class Catalogs {
   /** The state of the last term in which this broker has led; null if there was none. */
   private volatile @Nullable Term leading;
 
-  public Catalogs(ControlContext broker, Bucket bucket, GroupCalls groups) {
+  public Catalogs(ControlContext broker, Bucket bucket, GroupCalls groups, QueueServices queues) {
     this.broker = broker;
     this.bucket = bucket;
     this.config = bucket.config();
-    this.content = new CatalogContent(broker, groups, config);
+    this.content = new CatalogContent(broker, groups, queues, config);
   }
 
   /** Begins to take turns, until the broker ends. */
@@ -290,10 +291,8 @@ public final class Catalogs {
       boolean readsOffsets = offsetsDue.isExpired();
       return (readsOffsets
               ? content.readOffsets(before)
-              : CompletableFuture.completedFuture(before.getGroupsList()))
-          .thenCompose(
-              offsets ->
-                  writeIfChanged(before, content.of(image, before).addAllGroups(offsets).build()))
+              : CompletableFuture.completedFuture(before))
+          .thenCompose(offsets -> writeIfChanged(before, content.of(image, offsets)))
           .thenApply(
               catalog -> {
                 saved = catalog;

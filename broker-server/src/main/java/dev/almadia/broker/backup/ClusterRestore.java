@@ -149,6 +149,7 @@ public final class ClusterRestore {
                       .setCatalogTimeMs(catalog.getTimeMs())
                       .addAllTopics(plans.stream().map(TopicRestores.Plan::report).toList())
                       .setGroups(catalog.getGroupsCount())
+                      .setQueueGroups(catalog.getQueueGroupsCount())
                       .setSecurityWasEnforced(
                           catalog.getAccess().getMode() == SecurityMode.SECURITY_MODE_ENFORCED
                               && !context.access().isEnforced())
@@ -184,7 +185,8 @@ public final class ClusterRestore {
           .thenCompose(ok -> restoreAccess())
           .thenCompose(ok -> Async.inTurn(context, plans, this::create))
           .thenCompose(ok -> Async.inTurn(context, topics, this::awaitEnds))
-          .thenCompose(ok -> Async.inTurn(context, catalog.getGroupsList(), this::restoreOffsets));
+          .thenCompose(ok -> Async.inTurn(context, catalog.getGroupsList(), this::restoreOffsets))
+          .thenCompose(ok -> QueueBackups.restore(context, catalog, ends));
     }
 
     /** A repeated call must not bring back what was revoked since the first one. */

@@ -12,6 +12,7 @@ import dev.almadia.broker.cluster.access.AccessServiceImpl;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Version;
+import dev.almadia.broker.coordinator.GroupRewinds;
 import dev.almadia.broker.coordinator.GroupServiceImpl;
 import dev.almadia.broker.coordinator.GroupServices;
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
@@ -99,11 +100,16 @@ public final class BrokerServices implements AutoCloseable {
     CompactionCalls compaction = new CompactionCalls(leaders, segments);
     List<ServerServiceDefinition> open = new ArrayList<>(data.definitions(consuming, compaction));
     BackupServices backup =
-        new BackupServices(parts, segments, groups.calls(), data.offsetLookup());
+        new BackupServices(parts, segments, groups.calls(), data.offsetLookup(), queues);
     backup.start();
     TopicServiceImpl topics = new TopicServiceImpl(parts, compaction, backup);
     for (BindableService service :
-        ControlServices.forClients(parts, transactions.lister(), queues::list, topics)) {
+        ControlServices.forClients(
+            parts,
+            transactions.lister(),
+            queues::list,
+            new GroupRewinds(running, groups.calls()),
+            topics)) {
       open.add(service.bindService());
     }
     open.add(new GroupServiceImpl(running, groups.calls(), data.offsetLookup()).bindService());

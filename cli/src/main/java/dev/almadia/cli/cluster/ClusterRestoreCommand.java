@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "restore",
     description = {
-      "Create another cluster's topics, access rules and consumer offsets from the object store, with all uploaded records.",
+      "Create another cluster's topics, access rules, consumer offsets and queue groups from the object store, with all uploaded records.",
       "It can be repeated, and then adds what is missing. Exit code 7 if a partition may lack keys."
     },
     footer = {
@@ -56,6 +56,12 @@ final class ClusterRestoreCommand extends AdminCommand {
             + Units.count(response.getGroups(), "consumer group")
             + " from the catalog of "
             + Units.instant(response.getCatalogTimeMs()));
+    if (response.getQueueGroups() > 0) {
+      console.say(
+          "also "
+              + Units.count(response.getQueueGroups(), "queue group")
+              + ", from the oldest unfinished record of each partition; finished jobs after that record run again");
+    }
     if (response.getSecurityWasEnforced()) {
       console.say(
           "that cluster enforced security, and this one does not; next: almadia security enforce");
