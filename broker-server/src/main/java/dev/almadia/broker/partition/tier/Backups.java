@@ -66,7 +66,8 @@ public final class Backups {
     List<Document> all = Documents.list(store, keys.catalogs());
     return all.isEmpty()
         ? Catalog.getDefaultInstance()
-        : read(store, all.get(all.size() - 1), Catalog.parser());
+        : ReplacedPartitions.resolve(
+            store, keys, read(store, all.get(all.size() - 1), Catalog.parser()));
   }
 
   /**
