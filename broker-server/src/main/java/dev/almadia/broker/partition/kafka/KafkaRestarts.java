@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.kafka;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;
 import dev.almadia.codec.kafka.KafkaBatch;
@@ -11,8 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a Kafka producer continue its sequences in a topic that was deleted and created again. One
- * per connection; runs on its executor only.
+ * Lets a Kafka producer continue its sequences in a topic that was deleted and created again, or in
+ * a partition that was restored in place. One per connection; runs on its executor only.
  *
  * <p>A first batch above sequence 0 may also have overtaken one that failed. So it gets a retriable
  * error. Clients retry from their oldest unacknowledged batch: if the same batch returns before any
@@ -59,7 +60,10 @@ final class KafkaRestarts {
     if (error == null
         || !ProducerErrors.isGapAtStart(error)
         || KafkaAppends.issueTimeMs(request.batch().producerId())
-            >= request.topic().createTimeMs()) {
+            >= Math.max(
+                request.topic().createTimeMs(),
+                TopicTiering.restoreInPlace(request.topic().config(), request.partition())
+                    .getRestoreTimeMs())) {
       return error;
     }
     if (refused.size() >= PARTITIONS_MAX) {
@@ -71,6 +75,6 @@ final class KafkaRestarts {
         (known, next) -> known.precedes(next) ? known : next);
     return BrokerError.of(
         ErrorReason.ERROR_REASON_NO_LEADER,
-        "The topic is newer than this producer; retry from the oldest unacknowledged batch");
+        "The partition is newer than this producer; retry from the oldest unacknowledged batch");
   }
 }

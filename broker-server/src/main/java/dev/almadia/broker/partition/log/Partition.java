@@ -7,6 +7,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
@@ -111,8 +112,8 @@ public final class Partition {
             ? null
             : broker.image().partitionOf(raftGroupId);
     return placed != null
-            && placed.partition().partition()
-                < placed.topic().config().getRestoredFrom().getGroupIdsCount()
+            && TopicTiering.sourceOf(placed.topic().config(), placed.partition().partition())
+                != null
         ? placed
         : null;
   }
@@ -252,7 +253,18 @@ public final class Partition {
 
   /** The first offset of a term above this one; the high watermark if there is none. Blocks. */
   public long endOfTerm(GroupView view, long term) {
-    return segments.withList(list -> reader.endOfTerm(view, list, term));
+    MetadataImage.PartitionOfTopic placed = broker.image().partitionOf(raftGroupId);
+    // The terms before a restore in place end with the restored records, whatever was rolled since.
+    boolean isRestored =
+        placed != null
+            && term > 0
+            && term
+                < TopicTiering.restoreInPlace(
+                        placed.topic().config(), placed.partition().partition())
+                    .getStartTerm();
+    return isRestored
+        ? Math.max(view.logStartOffset(), segments.list().state().getRestore().getEndOffset())
+        : segments.withList(list -> reader.endOfTerm(view, list, term));
   }
 
   /**
