@@ -8,7 +8,9 @@ import dev.almadia.broker.cluster.core.health.BrokerReading;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.RestoreAdvice;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.internal.v1.SegmentReport;
@@ -219,7 +221,8 @@ final class HealthCheck {
         Severity.SEVERITY_CRITICAL,
         "has no leader; it takes no writes and serves no reads",
         "start the brokers of its replicas; if their disks are lost for good: almadia partitions"
-            + " unsafe-recover --help");
+            + " unsafe-recover --help"
+            + restoreHint(image, leaderless));
     addAll(
         waiting,
         "STATE_TOO_LARGE",
@@ -336,6 +339,14 @@ final class HealthCheck {
           (partitions.size() - named) + " more partitions: each " + what,
           hint);
     }
+  }
+
+  private static String restoreHint(MetadataImage image, List<PartitionOfTopic> leaderless) {
+    return leaderless.stream().anyMatch(one -> TopicTiering.wasEverOn(one.topic().config()))
+        ? "; if a topic with tiering has lost all replicas, "
+            + RestoreAdvice.command(image, "TOPIC", "N")
+            + " brings back the uploaded records"
+        : "";
   }
 
   private static String nameOf(PartitionOfTopic partition) {
