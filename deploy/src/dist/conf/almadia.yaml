@@ -212,8 +212,17 @@ initial-brokers: 1=127.0.0.1:9401
 # object-endpoint: https://s3.example.org
 # object-region: eu-west-1
 
-# The only source of the bucket's key: file:PATH, env, web-identity or instance.
+# The only source of the bucket's key: file:PATH, env, web-identity, container or instance.
 # object-credentials: file:/etc/almadia/s3-credentials
+
+# Where requests name the bucket: path or virtual-host. The default is path if an endpoint is set.
+# object-addressing: virtual-host
+
+# The server-side encryption to ask for: s3, kms or kms:KEY. By default the bucket decides.
+# object-encryption: kms:alias/streams
+
+# The CA of the store's https certificate, if the JVM does not trust it.
+# object-tls-ca: /etc/almadia/s3-ca.crt
 
 # Memory for reads from the object store.
 # object-cache-bytes: 64MiB

@@ -5,6 +5,7 @@ import dev.almadia.broker.config.BrokerConfig.LogFormat;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.codec.tls.Pem;
+import dev.almadia.storage.objects.S3Options;
 import dev.almadia.storage.objects.StoreAddress;
 import dev.almadia.v1.BrokerSetting;
 import io.smallrye.config.SmallRyeConfig;
@@ -96,10 +97,15 @@ final class ConfigValues {
               location.isEmpty() ? ObjectStoreConfig.in(data).address().location() : location,
               text(Setting.OBJECT_ENDPOINT),
               text(Setting.OBJECT_REGION),
-              text(Setting.OBJECT_CREDENTIALS));
+              text(Setting.OBJECT_CREDENTIALS),
+              new S3Options(
+                  text(Setting.OBJECT_ADDRESSING),
+                  text(Setting.OBJECT_ENCRYPTION),
+                  text(Setting.OBJECT_TLS_CA)));
     } catch (IllegalArgumentException e) {
       throw new ConfigException(String.valueOf(e.getMessage()));
     }
+    var unused = certificates(Setting.OBJECT_TLS_CA);
     return new ObjectStoreConfig(
         address,
         bytes(Setting.OBJECT_CACHE_BYTES, 32 * MIB, 64 * GIB),
@@ -266,14 +272,14 @@ final class ConfigValues {
         consoleClient,
         String.join(" ", required(Setting.JWT_SCOPE).split("[,\\s]+", -1)),
         required(Setting.JWT_GROUPS_CLAIM),
-        issuerCas());
+        certificates(Setting.JWT_CA));
   }
 
-  private List<X509Certificate> issuerCas() throws ConfigException {
+  private List<X509Certificate> certificates(Setting setting) throws ConfigException {
     try {
-      return text(Setting.JWT_CA).isEmpty() ? List.of() : Pem.certificates(path(Setting.JWT_CA));
+      return text(setting).isEmpty() ? List.of() : Pem.certificates(path(setting));
     } catch (IOException e) {
-      throw wrong(Setting.JWT_CA, "is unusable: " + e.getMessage());
+      throw wrong(setting, "is unusable: " + e.getMessage());
     }
   }
 

@@ -162,7 +162,19 @@ public enum Setting {
   OBJECT_CREDENTIALS(
       "object-credentials",
       "",
-      "the only source of the bucket's key: file:PATH, env, web-identity or instance"),
+      "the only source of the bucket's key: file:PATH, env, web-identity, container or instance"),
+  OBJECT_ADDRESSING(
+      "object-addressing",
+      "",
+      "where requests name the bucket: path or virtual-host; by default path if an endpoint is set"),
+  OBJECT_ENCRYPTION(
+      "object-encryption",
+      "",
+      "server-side encryption to ask for: s3, kms or kms:KEY; by default the bucket decides"),
+  OBJECT_TLS_CA(
+      "object-tls-ca",
+      "",
+      "file with the CA of the store's https certificate, trusted besides the JVM's trust store"),
   OBJECT_CACHE_BYTES("object-cache-bytes", "64MiB", "memory for reads from the object store"),
   OBJECT_KEEP_MS(
       "object-keep-ms",
@@ -229,6 +241,7 @@ public enum Setting {
           SEGMENT_RATE ->
           true;
       case OBJECT_STORE, OBJECT_ENDPOINT, OBJECT_REGION, OBJECT_CREDENTIALS -> true;
+      case OBJECT_ADDRESSING, OBJECT_ENCRYPTION, OBJECT_TLS_CA -> true;
       case OBJECT_CACHE_BYTES, OBJECT_KEEP_MS, OBJECT_KEEP_DELETED_MS -> true;
       default -> false;
     };

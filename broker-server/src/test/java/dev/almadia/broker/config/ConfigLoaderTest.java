@@ -4,6 +4,7 @@ package dev.almadia.broker.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.almadia.storage.objects.S3Options;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,6 +107,21 @@ class ConfigLoaderTest {
     assertThatThrownBy(() -> ConfigLoader.load(file, LEAST, Map.of()))
         .hasMessageStartingWith("unknown key " + key)
         .hasMessageContaining("; did you mean ");
+  }
+
+  @Test
+  void theOptionsOfABucketReachItsAddressAndItsCaIsCheckedAtTheStart() throws Exception {
+    Map<String, String> settings = new HashMap<>(with("object-store", "s3://streams"));
+    settings.put("object-endpoint", "https://s3.test");
+    settings.put("object-credentials", "container");
+    settings.put("object-addressing", "virtual-host");
+    settings.put("object-encryption", "kms:alias/streams");
+    assertThat(ConfigLoader.load(null, settings, Map.of()).objects().address().options())
+        .isEqualTo(new S3Options("virtual-host", "kms:alias/streams", ""));
+
+    settings.put("object-tls-ca", folder.resolve("absent.crt").toString());
+    assertThatThrownBy(() -> ConfigLoader.load(null, settings, Map.of()))
+        .hasMessageContainingAll("object-tls-ca", "is unusable");
   }
 
   @Test

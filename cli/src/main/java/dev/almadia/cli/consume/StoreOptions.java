@@ -2,6 +2,7 @@
 package dev.almadia.cli.consume;
 
 import dev.almadia.cli.common.CliException;
+import dev.almadia.storage.objects.S3Options;
 import dev.almadia.storage.objects.StoreAddress;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -33,7 +34,22 @@ final class StoreOptions {
       description = "As the broker's object-credentials")
   private String credentials = "";
 
+  @Option(
+      names = "--store-addressing",
+      paramLabel = "STYLE",
+      description = "As the broker's object-addressing")
+  private String addressing = "";
+
+  @Option(
+      names = "--store-tls-ca",
+      paramLabel = "FILE",
+      description = "As the broker's object-tls-ca")
+  private String caFile = "";
+
   void checkUnused() {
+    if (!(addressing + caFile).isEmpty()) {
+      throw CliException.usage("--store-addressing and --store-tls-ca need --from-store");
+    }
     if (!(endpoint + region + credentials).isEmpty()) {
       throw CliException.usage(
           "--store-endpoint, --store-region and --store-credentials need --from-store");
@@ -42,7 +58,13 @@ final class StoreOptions {
 
   StoreAddress address() {
     try {
-      return new StoreAddress(String.valueOf(location), endpoint, region, credentials);
+      // The store decrypts without being asked, so a reader has no option for encryption.
+      return new StoreAddress(
+          String.valueOf(location),
+          endpoint,
+          region,
+          credentials,
+          new S3Options(addressing, "", caFile));
     } catch (IllegalArgumentException e) {
       throw CliException.usage(inOptions(e));
     }
@@ -51,7 +73,8 @@ final class StoreOptions {
   /** The messages name the broker's settings. */
   static String inOptions(RuntimeException failure) {
     return String.valueOf(failure.getMessage())
+        .replace(", object-encryption and", " and")
         .replace("object-store", "--from-store")
-        .replaceAll("object-(endpoint|region|credentials)", "--store-$1");
+        .replaceAll("object-(endpoint|region|credentials|addressing|tls-ca)", "--store-$1");
   }
 }

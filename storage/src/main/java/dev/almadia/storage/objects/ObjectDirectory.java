@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage.objects;
 
+import dev.almadia.storage.objects.ObjectStore.Item;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -24,7 +25,11 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** Keeps objects as files in a directory, which it creates with the first one. */
+/**
+ * Keeps objects as files in a directory, which it creates with the first one. A directory that has
+ * vanished is created again only on request: its mount may be gone, and the disk beneath is the
+ * wrong place.
+ */
 final class ObjectDirectory implements ObjectStore {
   /** Keys come from manifests too, and must not lead out of the directory. */
   private static final Pattern KEY = Pattern.compile("([\\w-][\\w.-]*+/?)*+");
@@ -34,7 +39,13 @@ final class ObjectDirectory implements ObjectStore {
 
   private static final long UNFINISHED_MS_MAX = TimeUnit.DAYS.toMillis(1);
 
+  /** A slow share shows its progress in pieces of this size. */
+  private static final int PIECE_BYTES = 256 << 10;
+
   private final Path top;
+
+  // Set by any thread that finds the directory.
+  private volatile boolean hasExisted;
 
   ObjectDirectory(Path top) {
     this.top = top.toAbsolutePath();
@@ -45,6 +56,22 @@ final class ObjectDirectory implements ObjectStore {
       throw ObjectStoreException.unavailable("a key has a character that no key may have");
     }
     return top.resolve(key);
+  }
+
+  @Override
+  public void create() {
+    try {
+      createTop();
+    } catch (IOException e) {
+      throw failure("create", top, e);
+    }
+  }
+
+  private void createTop() throws IOException {
+    if (!Files.isDirectory(top)) {
+      sync(Objects.requireNonNull(Files.createDirectories(top).getParent()));
+    }
+    hasExisted = true;
   }
 
   @Override
@@ -105,8 +132,10 @@ final class ObjectDirectory implements ObjectStore {
 
   /** A deletion removes empty folders, but not between these two steps. */
   private synchronized Path begin(Path folder) throws IOException {
-    if (!Files.isDirectory(top)) {
-      sync(Objects.requireNonNull(Files.createDirectories(top).getParent()));
+    if (!hasExisted) {
+      createTop();
+    } else if (!Files.isDirectory(top)) {
+      throw new IOException(top + " has vanished; mount it again");
     }
     return Files.createTempFile(Files.createDirectories(folder), UNFINISHED, "");
   }
@@ -119,13 +148,21 @@ final class ObjectDirectory implements ObjectStore {
 
   @Override
   public byte[] get(String key, long position, int length) {
+    return get(key, position, length, () -> {});
+  }
+
+  @Override
+  public byte[] get(String key, long position, int length, Runnable onBytes) {
     Path file = pathOf(key);
     ByteBuffer bytes = ByteBuffer.allocate(length);
     try (FileChannel channel = FileChannel.open(file)) {
-      while (bytes.hasRemaining()) {
+      hasExisted = true;
+      while (bytes.position() < length) {
+        bytes.limit(bytes.position() + Math.min(length - bytes.position(), PIECE_BYTES));
         if (channel.read(bytes, position + bytes.position()) < 0) {
           throw ObjectStoreException.damaged(key, "it is too short");
         }
+        onBytes.run();
       }
       return bytes.array();
     } catch (NoSuchFileException e) {

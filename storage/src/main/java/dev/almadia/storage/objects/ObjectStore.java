@@ -8,7 +8,7 @@ import java.util.List;
  * fails with an {@link ObjectStoreException}. Any thread.
  *
  * <p>A put is atomic and durable when it returns, and later calls see it. A call that fails may
- * still take effect.
+ * still take effect. A bucket times a call out if it falls silent, never because it is slow.
  */
 public interface ObjectStore extends AutoCloseable {
   /**
@@ -19,11 +19,19 @@ public interface ObjectStore extends AutoCloseable {
    */
   record Item(String name, long bytes, long writtenMs) {}
 
+  /** Creates a directory store that is missing, even if it has existed before. */
+  default void create() {}
+
   /** The store refuses content that differs from its MD5. */
   void put(String key, Content content);
 
   /** Exactly this range, which is not empty. */
   byte[] get(String key, long position, int length);
+
+  /** As {@link #get(String, long, int)}, and runs a step whenever a part of the range arrives. */
+  default byte[] get(String key, long position, int length, Runnable onBytes) {
+    return get(key, position, length);
+  }
 
   void copy(String fromKey, String toKey);
 

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage.objects;
 
+import dev.almadia.storage.objects.ObjectStore.Item;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -9,15 +13,17 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
-import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.awscore.client.builder.AwsClientBuilder;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -26,11 +32,13 @@ import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentialsProvider;
 
@@ -44,50 +52,85 @@ import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentia
 final class S3Store implements ObjectStore {
   private static final Duration CONNECT_TIME = Duration.ofSeconds(3);
 
-  /**
-   * An attempt gets this long, and another second for each MiB. It also ends after so long without
-   * a byte.
-   */
-  private static final Duration ATTEMPT_TIME = Duration.ofSeconds(15);
+  /** An attempt has no deadline. It ends after so long without a byte. */
+  private static final Duration SILENCE = Duration.ofSeconds(15);
+
+  /** The watched client ends a silent request long before. */
+  private static final Duration SOCKET_TIME = Duration.ofDays(1);
 
   /** The SDK repeats timeouts, 429 and 5xx with a growing random pause. Callers try again later. */
   private static final int ATTEMPTS = 3;
 
   private static final int CONNECTIONS_MAX = 64;
 
-  /** The largest object that a broker copies. */
-  private static final int COPIED_BYTES_MAX = 256 << 20;
-
   private final SdkHttpClient http;
   private final S3Client client;
   private final String bucket;
   private final String prefix;
+  private final S3Errors errors;
+  private final @Nullable ServerSideEncryption encryption;
+  private final @Nullable String kmsKey;
 
   static ObjectStore open(StoreAddress address, String bucket, String prefix) {
-    return new S3Store(address, bucket, prefix);
+    // The SDK takes the proxy from HTTP_PROXY and NO_PROXY, also for an endpoint with https.
+    return new S3Store(
+        address,
+        bucket,
+        prefix,
+        ProxyConfiguration.builder().build(),
+        http -> new WatchedHttpClient(http, SILENCE, System::nanoTime));
   }
 
-  private S3Store(StoreAddress address, String bucket, String prefix) {
+  S3Store(
+      StoreAddress address,
+      String bucket,
+      String prefix,
+      ProxyConfiguration proxy,
+      UnaryOperator<SdkHttpClient> watched) {
     this.bucket = bucket;
     this.prefix = prefix;
-    http =
-        Apache5HttpClient.builder()
-            .maxConnections(CONNECTIONS_MAX)
-            .connectionTimeout(CONNECT_TIME)
-            .socketTimeout(ATTEMPT_TIME)
-            .expectContinueEnabled(false)
-            .build();
+    S3Options options = address.options();
+    errors =
+        new S3Errors(
+            proxy.host() == null || proxy.port() <= 0 ? "" : proxy.host() + ":" + proxy.port());
+    String[] kindAndKey = options.encryption().split(":", 2);
+    encryption =
+        switch (kindAndKey[0]) {
+          case "s3" -> ServerSideEncryption.AES256;
+          case "kms" -> ServerSideEncryption.AWS_KMS;
+          default -> null;
+        };
+    kmsKey = kindAndKey.length > 1 ? kindAndKey[1] : null;
+    http = watched.apply(httpClient(options, proxy));
     Region region = address.region().isEmpty() ? Region.US_EAST_1 : Region.of(address.region());
     S3ClientBuilder builder =
         configured(S3Client.builder().httpClient(http), region)
             .credentialsProvider(credentials(address.credentials(), region))
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .serviceConfiguration(settings -> settings.chunkedEncodingEnabled(false));
+            .serviceConfiguration(settings -> settings.chunkedEncodingEnabled(false))
+            .forcePathStyle(
+                options.addressing().isEmpty()
+                    ? !address.endpoint().isEmpty()
+                    : options.addressing().equals(S3Options.PATH));
     if (!address.endpoint().isEmpty()) {
-      builder.endpointOverride(URI.create(address.endpoint())).forcePathStyle(true);
+      builder.endpointOverride(URI.create(address.endpoint()));
     }
     client = builder.build();
+  }
+
+  private static SdkHttpClient httpClient(S3Options options, ProxyConfiguration proxy) {
+    Apache5HttpClient.Builder builder =
+        Apache5HttpClient.builder()
+            .maxConnections(CONNECTIONS_MAX)
+            .connectionTimeout(CONNECT_TIME)
+            .socketTimeout(SOCKET_TIME)
+            .proxyConfiguration(proxy)
+            .expectContinueEnabled(false);
+    if (!options.caFile().isEmpty()) {
+      builder.tlsTrustManagersProvider(() -> TrustedCas.with(Path.of(options.caFile())));
+    }
+    return builder.build();
   }
 
   private static <B extends AwsClientBuilder<B, ?>> B configured(B builder, Region region) {
@@ -98,7 +141,6 @@ final class S3Store implements ObjectStore {
             settings ->
                 settings
                     .defaultProfileFile(ProfileFile.aggregator().build())
-                    .apiCallAttemptTimeout(ATTEMPT_TIME)
                     .retryStrategy(
                         AwsRetryStrategy.standardRetryStrategy().toBuilder()
                             .maxAttempts(ATTEMPTS)
@@ -107,31 +149,54 @@ final class S3Store implements ObjectStore {
 
   private AwsCredentialsProvider credentials(String source, Region region) {
     return switch (source) {
-      case "env" -> EnvironmentVariableCredentialsProvider.create();
+      case "env" ->
+          explained(
+              source,
+              "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+              EnvironmentVariableCredentialsProvider.create());
+      case "container" ->
+          explained(
+              source,
+              "an ECS task role or an EKS Pod Identity, which set AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or AWS_CONTAINER_CREDENTIALS_FULL_URI",
+              ContainerCredentialsProvider.builder().build());
       case "instance" ->
-          InstanceProfileCredentialsProvider.builder()
-              .profileFile(ProfileFile.aggregator().build())
-              .build();
+          explained(
+              source,
+              "an EC2 instance with a role",
+              InstanceProfileCredentialsProvider.builder()
+                  .profileFile(ProfileFile.aggregator().build())
+                  .build());
       case "web-identity" ->
-          StsWebIdentityTokenFileCredentialsProvider.builder()
-              .stsClient(
-                  configured(StsClient.builder().httpClient(http), region)
-                      .credentialsProvider(AnonymousCredentialsProvider.create())
-                      .build())
-              .build();
+          explained(
+              source,
+              "AWS_ROLE_ARN, AWS_WEB_IDENTITY_TOKEN_FILE and a connection to STS",
+              StsWebIdentityTokenFileCredentialsProvider.builder()
+                  .stsClient(
+                      configured(StsClient.builder().httpClient(http), region)
+                          .credentialsProvider(AnonymousCredentialsProvider.create())
+                          .build())
+                  .build());
       default -> new CredentialsFile(Path.of(source.substring(StoreAddress.FILE.length())));
     };
   }
 
-  private static Consumer<AwsRequestOverrideConfiguration.Builder> timeFor(long bytes) {
-    return settings -> settings.apiCallAttemptTimeout(ATTEMPT_TIME.plusSeconds(bytes >> 20));
+  /** Keeps a failure of the source from being blamed on the store. Answers of STS have a code. */
+  private static AwsCredentialsProvider explained(
+      String source, String needs, AwsCredentialsProvider provider) {
+    return () -> {
+      try {
+        return provider.resolveCredentials();
+      } catch (RuntimeException e) {
+        throw e instanceof AwsServiceException ? e : S3Errors.ofCredentials(e, source, needs);
+      }
+    };
   }
 
-  private static <T> T call(String permission, String key, Supplier<T> request) {
+  private <T> T call(String permission, String key, Supplier<T> request) {
     try {
       return request.get();
     } catch (SdkException e) {
-      throw S3Errors.of(e, permission, key);
+      throw errors.of(e, permission, key);
     } catch (UncheckedIOException | IllegalStateException e) {
       throw ObjectStoreException.unavailable(String.valueOf(e.getMessage()));
     }
@@ -150,13 +215,19 @@ final class S3Store implements ObjectStore {
                             .bucket(bucket)
                             .key(prefix + key)
                             .contentMD5(content.md5())
-                            .overrideConfiguration(timeFor(content.bytes())),
+                            .serverSideEncryption(encryption)
+                            .ssekmsKeyId(kmsKey),
                     RequestBody.fromContentProvider(
                         content::open, content.bytes(), "application/octet-stream")));
   }
 
   @Override
   public byte[] get(String key, long position, int length) {
+    return get(key, position, length, () -> {});
+  }
+
+  @Override
+  public byte[] get(String key, long position, int length, Runnable onBytes) {
     byte[] bytes = new byte[length];
     long given =
         call(
@@ -168,15 +239,14 @@ final class S3Store implements ObjectStore {
                         request
                             .bucket(bucket)
                             .key(prefix + key)
-                            .range("bytes=" + position + "-" + (position + length - 1))
-                            .overrideConfiguration(timeFor(length)),
+                            .range("bytes=" + position + "-" + (position + length - 1)),
                     (response, body) -> {
                       long announced =
                           Objects.requireNonNullElse(response.contentLength(), (long) length);
                       if (announced != length) {
                         body.abort();
-                      } else if (body.readNBytes(bytes, 0, length) != length) {
-                        throw RetryableException.create("the answer broke off");
+                      } else {
+                        fill(bytes, body, onBytes);
                       }
                       return announced;
                     }));
@@ -187,6 +257,21 @@ final class S3Store implements ObjectStore {
               "it ignores the range of a request; is object-endpoint an S3 server?");
     }
     return bytes;
+  }
+
+  private static void fill(byte[] bytes, InputStream body, Runnable onBytes) {
+    try {
+      for (int filled = 0; filled < bytes.length; ) {
+        int count = body.read(bytes, filled, bytes.length - filled);
+        if (count < 0) {
+          throw new EOFException("the answer broke off");
+        }
+        filled += count;
+        onBytes.run();
+      }
+    } catch (IOException e) {
+      throw RetryableException.create("the answer broke off", e);
+    }
   }
 
   @Override
@@ -203,7 +288,8 @@ final class S3Store implements ObjectStore {
                             .sourceKey(prefix + fromKey)
                             .destinationBucket(bucket)
                             .destinationKey(prefix + toKey)
-                            .overrideConfiguration(timeFor(COPIED_BYTES_MAX))));
+                            .serverSideEncryption(encryption)
+                            .ssekmsKeyId(kmsKey)));
   }
 
   @Override

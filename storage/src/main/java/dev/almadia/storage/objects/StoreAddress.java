@@ -11,9 +11,11 @@ import java.util.regex.Pattern;
  * @param location {@code s3://BUCKET/PREFIX} or {@code file:DIRECTORY}
  * @param endpoint of a store other than Amazon's; empty for Amazon's
  * @param region may be empty if there is an endpoint
- * @param credentials {@code file:PATH}, {@code env}, {@code web-identity} or {@code instance}
+ * @param credentials {@code file:PATH}, {@code env}, {@code web-identity}, {@code container} or
+ *     {@code instance}
  */
-public record StoreAddress(String location, String endpoint, String region, String credentials) {
+public record StoreAddress(
+    String location, String endpoint, String region, String credentials, S3Options options) {
   static final String FILE = "file:";
 
   private static final Pattern S3 =
@@ -31,10 +33,13 @@ public record StoreAddress(String location, String endpoint, String region, Stri
       demand(
           (endpoint + region + credentials).isEmpty(),
           "object-endpoint, object-region and object-credentials need an object-store that begins with s3://");
-    } else {
       demand(
-          S3.matcher(location).matches(),
-          "object-store must be s3://BUCKET, s3://BUCKET/PREFIX or file:DIRECTORY");
+          options.equals(S3Options.NONE),
+          "object-addressing, object-encryption and object-tls-ca need an object-store that begins with s3://");
+    } else {
+      Matcher s3 = S3.matcher(location);
+      demand(
+          s3.matches(), "object-store must be s3://BUCKET, s3://BUCKET/PREFIX or file:DIRECTORY");
       demand(
           endpoint.isEmpty() || ENDPOINT.matcher(endpoint).matches(),
           "object-endpoint must be like https://s3.example.org:9000, without a user or a path");
@@ -42,19 +47,45 @@ public record StoreAddress(String location, String endpoint, String region, Stri
           region.matches("[\\w-]{1,40}") || (region.isEmpty() && !endpoint.isEmpty()),
           "object-region must name the bucket's region, such as eu-west-1");
       demand(
-          credentials.matches("file:.+|env|web-identity|instance"),
-          "object-credentials must be file:PATH, env, web-identity or instance");
+          credentials.matches("file:.+|env|web-identity|container|instance"),
+          "object-credentials must be file:PATH, env, web-identity, container or instance");
+      demand(
+          options.caFile().isEmpty() || !endpoint.startsWith("http:"),
+          "object-tls-ca needs an object-endpoint with https");
+      if (options.addressing().equals(S3Options.VIRTUAL_HOST)) {
+        // The SDK would fall back to the path without a word.
+        demand(
+            !endpoint.matches("https?://([\\d.]+|\\[.*])(:\\d+)?/?"),
+            "object-addressing virtual-host needs a host name in object-endpoint, not an IP address");
+        demand(
+            !s3.group(1).contains(".") || endpoint.startsWith("http:"),
+            "object-addressing virtual-host needs a bucket without dots in its name, because no certificate would match");
+      }
     }
+  }
+
+  /** As released with 0.3.0. */
+  public StoreAddress(String location, String endpoint, String region, String credentials) {
+    this(location, endpoint, region, credentials, S3Options.NONE);
   }
 
   public static StoreAddress of(Path directory) {
     return new StoreAddress(FILE + directory, "", "", "");
   }
 
-  private static void demand(boolean holds, String rule) {
+  static void demand(boolean holds, String rule) {
     if (!holds) {
       throw new IllegalArgumentException(rule);
     }
+  }
+
+  /** Whether the store lies within a directory, and so is lost with it. */
+  public boolean isIn(Path directory) {
+    return location.startsWith(FILE)
+        && Path.of(location.substring(FILE.length()))
+            .toAbsolutePath()
+            .normalize()
+            .startsWith(directory.toAbsolutePath().normalize());
   }
 
   /** Makes no request. Only a bucket loads the classes of the SDK. */
