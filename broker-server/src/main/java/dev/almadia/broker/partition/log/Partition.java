@@ -13,7 +13,6 @@ import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.segment.KeyDigest;
 import dev.almadia.broker.partition.tier.NotLoaded;
-import dev.almadia.broker.partition.tier.RangeCache;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
@@ -29,11 +28,11 @@ import dev.almadia.internal.v1.SealedPartition;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
+import dev.almadia.v1.ErrorReason;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -158,17 +157,28 @@ public final class Partition {
               if (!(Statuses.unwrap(thrown) instanceof NotLoaded waiting)) {
                 return CompletableFuture.failedFuture(thrown);
               }
-              boolean isLate =
-                  broker.nanoTime() - startNanos
-                      >= TimeUnit.MILLISECONDS.toNanos(RangeCache.LOAD_MS_MAX);
-              return isLate
-                  ? CompletableFuture.failedFuture(
-                      shared
-                          .segments()
-                          .bucket()
-                          .unavailable("a read needs more than it gives in time"))
-                  : waiting.loaded().thenCompose(loaded -> read(pool, work, startNanos));
+              return shared
+                  .segments()
+                  .ranges
+                  .await(waiting, startNanos)
+                  .thenCompose(
+                      isInTime ->
+                          isInTime ? read(pool, work, startNanos) : Async.refused(stillLoading()));
             });
+  }
+
+  /** A slow link is no failure of the store, so callers simply try again. */
+  private BrokerError stillLoading() {
+    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
+    return known == null
+        ? LeaderReads.noLeader(broker, raftGroupId)
+        : BrokerError.of(
+            ErrorReason.ERROR_REASON_SEGMENT_PENDING,
+            "The records are still arriving from the object store, whose link is slow; try again",
+            "topic",
+            known.topic().name(),
+            "partition",
+            known.partition().partition());
   }
 
   private <T> CompletableFuture<T> readOnce(ReadPool pool, Supplier<T> work) {

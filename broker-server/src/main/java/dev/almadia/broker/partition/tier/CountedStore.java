@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.tier;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.storage.objects.Content;
 import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.storage.objects.ObjectStore.Item;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 
@@ -11,6 +12,11 @@ import java.util.List;
 record CountedStore(ObjectStore store, MeterRegistry meters) implements ObjectStore {
   private void count(String call) {
     Metric.OBJECT_REQUESTS.counter(meters, call).increment();
+  }
+
+  @Override
+  public void create() {
+    store.create();
   }
 
   @Override
@@ -22,8 +28,13 @@ record CountedStore(ObjectStore store, MeterRegistry meters) implements ObjectSt
 
   @Override
   public byte[] get(String key, long position, int length) {
+    return get(key, position, length, () -> {});
+  }
+
+  @Override
+  public byte[] get(String key, long position, int length, Runnable onBytes) {
     count("get");
-    byte[] bytes = store.get(key, position, length);
+    byte[] bytes = store.get(key, position, length, onBytes);
     Metric.OBJECT_BYTES.counter(meters, "get").increment(length);
     return bytes;
   }

@@ -24,8 +24,8 @@ public final class NotLoaded extends BrokerException {
   }
 
   /**
-   * Completes when the read is worth repeating, at the latest when the load has timed out. It never
-   * fails.
+   * Completes when the read is worth repeating, at the latest when the store has fallen silent. It
+   * never fails.
    */
   public CompletableFuture<?> loaded() {
     return loaded;

@@ -9,6 +9,7 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.StoreException;
+import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStoreException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -33,10 +34,16 @@ import org.jspecify.annotations.Nullable;
  * dropped first. One that nobody has read stays long enough for its reader to come back; other
  * loads wait meanwhile. Half of the memory is for reading ahead, shared by the readers. So many
  * readers get small ranges, and load nothing twice.
+ *
+ * <p>A slow link gets small ranges too ({@link LoadBudget}). A load goes on as long as the store
+ * sends bytes, even if its reader has given up, so a reader that tries again makes progress.
  */
 public final class RangeCache {
-  /** A read fails if its load takes longer. */
-  public static final long LOAD_MS_MAX = 10_000;
+  /** A read waits at most this long, and a load fails after this long without a byte. */
+  static final long WAIT_MS_MAX = 10_000;
+
+  private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(WAIT_MS_MAX);
+  private static final String SILENT = "it does not answer in time";
 
   /** A reader's window is at most three requests of this many chunks: 4 MiB each. */
   private static final int RANGE_CHUNKS = 64;
@@ -72,12 +79,18 @@ public final class RangeCache {
   private final Map<Name, Chunk> used = new LinkedHashMap<>();
   private final Map<String, Failure> failures = new LinkedHashMap<>();
   private final Map<Long, Long> readerNanos = new LinkedHashMap<>();
+  private final LoadBudget budget;
+
+  // When any load last got bytes. The threads of the requests write it.
+  private volatile long heardNanos;
 
   public RangeCache(BrokerContext broker, Bucket bucket, int chunkBytes) {
     this.broker = broker;
     this.bucket = bucket;
     this.chunkBytes = chunkBytes;
     this.chunksMax = bucket.config().cacheBytes() / chunkBytes;
+    this.budget = new LoadBudget(chunksMax / 2);
+    this.heardNanos = broker.nanoTime();
   }
 
   /** How many bytes a reader should take at once, and load ahead. */
@@ -86,7 +99,8 @@ public final class RangeCache {
     return chunkBytes
         * Math.max(
             1,
-            Math.min(RANGES_AHEAD * RANGE_CHUNKS, chunksMax / 2 / Math.max(1, readerNanos.size())));
+            Math.min(
+                RANGES_AHEAD * RANGE_CHUNKS, budget.chunks() / Math.max(1, readerNanos.size())));
   }
 
   /** Copies a range. It throws {@link NotLoaded}, or why the object's last load has failed. */
@@ -100,6 +114,34 @@ public final class RangeCache {
       from = 0;
     }
     return into.flip();
+  }
+
+  /**
+   * Waits until a read that has missed is worth repeating. Says false if the read's time is up
+   * while bytes arrive, and fails if none have.
+   */
+  public CompletableFuture<Boolean> await(NotLoaded miss, long readStartNanos) {
+    CompletableFuture<Boolean> isInTime = new CompletableFuture<>();
+    Runnable giveUp =
+        () -> {
+          boolean unused =
+              heardNanos - readStartNanos > 0
+                  ? isInTime.complete(false)
+                  : isInTime.completeExceptionally(bucket.error(SILENT));
+        };
+    long leftNanos = WAIT_NANOS_MAX - (broker.nanoTime() - readStartNanos);
+    if (leftNanos <= 0) {
+      giveUp.run();
+      return isInTime;
+    }
+    Future<?> timer = broker.timers().schedule(giveUp, leftNanos, TimeUnit.NANOSECONDS);
+    Async.whenDone(
+        miss.loaded(),
+        (loaded, thrown) -> {
+          timer.cancel(false);
+          isInTime.complete(true);
+        });
+    return isInTime;
   }
 
   private synchronized List<byte[]> take(Stored object, long first, long end) {
@@ -207,72 +249,127 @@ public final class RangeCache {
         to++;
       }
       if (to > from) {
-        load(object, from, to);
+        new Load(object, from, to).start();
       }
       from = Math.max(to, from + 1);
     }
   }
 
-  private void load(Stored object, long first, long end) {
-    CompletableFuture<Ok> ended = new CompletableFuture<>();
-    LongStream.range(first, end)
-        .forEach(number -> loading.put(new Name(object.key(), number), ended));
-    long position = first * chunkBytes;
-    int length = (int) (Math.min(object.bytes(), end * chunkBytes) - position);
-    CompletableFuture<byte[]> answer = new CompletableFuture<>();
-    Async.whenDone(
-        answer,
-        (bytes, thrown) -> {
-          keep(object, first, end, bytes, thrown);
-          ended.complete(Ok.OK);
-        });
-    Future<?> timer =
-        broker
-            .timers()
-            .schedule(
-                () ->
-                    answer.completeExceptionally(bucket.unavailable("it does not answer in time")),
-                LOAD_MS_MAX,
-                TimeUnit.MILLISECONDS);
-    Async.whenDone(
-        bucket.call(
-            Lane.READS,
-            store -> {
-              if (answer.isDone()) {
-                throw ObjectStoreException.unavailable("it does not answer in time");
-              }
-              return store.get(object.key(), position, length);
-            }),
-        (bytes, thrown) -> {
-          timer.cancel(false);
-          boolean unused =
-              thrown == null ? answer.complete(bytes) : answer.completeExceptionally(thrown);
-        });
-  }
+  /** One request for a run of chunks. */
+  private final class Load {
+    private final Stored object;
+    private final long first;
+    private final List<Name> names;
+    private final long startNanos = broker.nanoTime();
+    private final CompletableFuture<Ok> ended = new CompletableFuture<>();
 
-  private synchronized void keep(
-      Stored object, long first, long end, byte @Nullable [] bytes, @Nullable Throwable thrown) {
-    for (long number = first; number < end; number++) {
-      Name name = new Name(object.key(), number);
-      var unused = loading.remove(name);
-      int from = (int) (number - first) * chunkBytes;
-      if (bytes != null) {
-        unread.put(
-            name,
-            new Chunk(
-                Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + chunkBytes)),
-                broker.nanoTime()));
+    // Guarded by the cache.
+    private long sharingChunks;
+    private @Nullable Future<?> timer;
+
+    // Whether it has given its room back. The thread of the request reads it.
+    private volatile boolean isReleased;
+
+    Load(Stored object, long first, long end) {
+      this.object = object;
+      this.first = first;
+      this.names =
+          LongStream.range(first, end).mapToObj(number -> new Name(object.key(), number)).toList();
+    }
+
+    void start() {
+      names.forEach(name -> loading.put(name, ended));
+      sharingChunks = loading.size();
+      timer = broker.timers().schedule(this::watch, WAIT_NANOS_MAX, TimeUnit.NANOSECONDS);
+      Async.whenDone(
+          bucket.call(Lane.READS, this::get),
+          (bytes, thrown) -> {
+            finish(bytes, thrown);
+            ended.complete(Ok.OK);
+          });
+    }
+
+    private byte[] get(ObjectStore store) {
+      if (isReleased) {
+        throw ObjectStoreException.unavailable(SILENT);
+      }
+      long position = first * chunkBytes;
+      int length = (int) Math.min(object.bytes() - position, (long) names.size() * chunkBytes);
+      return store.get(object.key(), position, length, () -> heardNanos = broker.nanoTime());
+    }
+
+    private void watch() {
+      if (maybeTimeOut()) {
+        ended.complete(Ok.OK);
       }
     }
-    if (thrown != null) {
-      failures.remove(object.key());
-      failures.put(
-          object.key(),
-          new Failure(
+
+    /** The bytes of other loads count too, because this one may wait for a thread or the link. */
+    private boolean maybeTimeOut() {
+      synchronized (RangeCache.this) {
+        if (isReleased) {
+          return false;
+        }
+        long leftNanos = WAIT_NANOS_MAX - (broker.nanoTime() - heardNanos);
+        if (leftNanos > 0) {
+          timer = broker.timers().schedule(this::watch, leftNanos, TimeUnit.NANOSECONDS);
+          return false;
+        }
+        measure();
+        release();
+        noteFailure(bucket.unavailable(SILENT));
+        return true;
+      }
+    }
+
+    private void finish(byte @Nullable [] bytes, @Nullable Throwable thrown) {
+      synchronized (RangeCache.this) {
+        boolean isLate = isReleased;
+        if (bytes != null) {
+          heardNanos = broker.nanoTime();
+          measure();
+        }
+        release();
+        if (bytes != null && (!isLate || maybeMakeRoom(names.size(), chunksMax, AWAITED_NANOS))) {
+          keep(bytes);
+        }
+        if (thrown != null && !isLate) {
+          noteFailure(
               Statuses.unwrap(thrown) instanceof StoreException lost
                   ? lost
-                  : new BrokerException(Async.errorOf(thrown)),
-              broker.nanoTime()));
+                  : new BrokerException(Async.errorOf(thrown)));
+        }
+      }
+    }
+
+    private void measure() {
+      budget.note(
+          names.size(), Math.max(sharingChunks, loading.size()), broker.nanoTime() - startNanos);
+    }
+
+    private void release() {
+      isReleased = true;
+      Objects.requireNonNull(timer).cancel(false);
+      names.forEach(name -> loading.remove(name, ended));
+    }
+
+    /** After a timeout, two loads may bring the same chunk. */
+    private void keep(byte[] bytes) {
+      for (Name name : names) {
+        int from = (int) (name.number() - first) * chunkBytes;
+        if (!isLoaded(name)) {
+          unread.put(
+              name,
+              new Chunk(
+                  Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + chunkBytes)),
+                  broker.nanoTime()));
+        }
+      }
+    }
+
+    private void noteFailure(RuntimeException cause) {
+      failures.remove(object.key());
+      failures.put(object.key(), new Failure(cause, broker.nanoTime()));
     }
   }
 }

@@ -3,11 +3,13 @@ package dev.almadia.broker.partition.tier;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.almadia.broker.config.ObjectStoreConfig;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.RangeCache.Stored;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.ManualTime;
@@ -15,6 +17,7 @@ import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.objects.Content;
 import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.storage.objects.ObjectStore.Item;
 import dev.almadia.storage.objects.StoreAddress;
 import dev.almadia.v1.ErrorReason;
 import java.lang.reflect.Proxy;
@@ -177,7 +180,7 @@ class RangeCacheTest {
   void aSilentStoreFailsTheReadAndFreesItsRoom() {
     var loaded = miss(OBJECT, 0, CHUNKS_MAX * CHUNK);
 
-    time.advance(RangeCache.LOAD_MS_MAX - 1);
+    time.advance(RangeCache.WAIT_MS_MAX - 1);
     assertThat(loaded).isNotDone();
     time.advance(1);
     assertThat(loaded).isCompleted();
@@ -190,6 +193,99 @@ class RangeCacheTest {
                     .isEqualTo(ErrorReason.ERROR_REASON_OBJECT_STORE_UNAVAILABLE));
     load(OTHER, 0, CHUNK);
     assertThat(loadedBytes()).as("the late request is not sent").isEqualTo(CHUNK);
+  }
+
+  @Test
+  void aLoadGoesOnWhileBytesArriveAndItsReaderIsToldToComeBack() {
+    store = new SlowStore(store, 9_000);
+    NotLoaded miss = catchThrowableOfType(NotLoaded.class, () -> hit(OBJECT, 0, 5 * CHUNK));
+    var isInTime = cache.await(miss, broker().nanoTime());
+
+    answerAll();
+
+    assertThat(isInTime).isCompletedWithValue(false);
+    hit(OBJECT, 0, 5 * CHUNK);
+    assertThat(Metric.OBJECT_FAILURES.counter(time.runtime.meters()).count()).isZero();
+  }
+
+  @Test
+  void aReadOfASilentStoreFailsTenSecondsAfterItsOwnStart() {
+    long startNanos = broker().nanoTime();
+    time.advance(6_000);
+    var isInTime =
+        cache.await(catchThrowableOfType(NotLoaded.class, () -> hit(OBJECT, 0, 1)), startNanos);
+    time.advance(3_999);
+    assertThat(isInTime).isNotDone();
+    time.advance(1);
+    assertThatThrownBy(() -> isInTime.getNow(true)).hasMessageContaining("does not answer in time");
+  }
+
+  @Test
+  void bytesThatComeAfterTheTimeoutAreKept() {
+    store = new SlowStore(store, RangeCache.WAIT_MS_MAX + 1);
+    load(OBJECT, 0, CHUNK);
+    assertThat(Metric.OBJECT_FAILURES.counter(time.runtime.meters()).count()).isEqualTo(1);
+  }
+
+  @Test
+  void theWindowGrowsOnAFastLinkAndShrinksToWhatASlowOneCarriesInFourSeconds() {
+    cache = cacheOf(80);
+    assertThat(cache.windowBytes()).isEqualTo(8 * CHUNK);
+    load(OBJECT, 0, 8 * CHUNK);
+    assertThat(cache.windowBytes()).isEqualTo(16 * CHUNK);
+    load(OBJECT, 8 * CHUNK, 32 * CHUNK);
+    assertThat(cache.windowBytes()).isEqualTo(40 * CHUNK);
+
+    store = new SlowStore(store, 1_000);
+    load(OBJECT, 40 * CHUNK, 40 * CHUNK);
+    assertThat(cache.windowBytes()).isEqualTo(4 * CHUNK);
+    load(OBJECT, 80 * CHUNK, 2 * CHUNK);
+    assertThat(cache.windowBytes()).isEqualTo(4 * CHUNK);
+  }
+
+  /** The real store behind a link that takes a time for each chunk. */
+  private final class SlowStore implements ObjectStore {
+    private final ObjectStore inner;
+    private final long chunkMs;
+
+    SlowStore(ObjectStore inner, long chunkMs) {
+      this.inner = inner;
+      this.chunkMs = chunkMs;
+    }
+
+    @Override
+    public byte[] get(String key, long position, int length, Runnable onBytes) {
+      for (int chunk = 0; chunk < length / CHUNK; chunk++) {
+        time.advance(chunkMs);
+        onBytes.run();
+      }
+      return get(key, position, length);
+    }
+
+    @Override
+    public byte[] get(String key, long position, int length) {
+      return inner.get(key, position, length);
+    }
+
+    @Override
+    public void put(String key, Content content) {
+      inner.put(key, content);
+    }
+
+    @Override
+    public void copy(String fromKey, String toKey) {
+      inner.copy(fromKey, toKey);
+    }
+
+    @Override
+    public List<Item> list(String folder) {
+      return inner.list(folder);
+    }
+
+    @Override
+    public void delete(String key) {
+      inner.delete(key);
+    }
   }
 
   @Test
