@@ -62,7 +62,7 @@ jwt:
   # A Secret whose ca.crt is the CA of the issuer's https certificate. Default: Java's CAs.
   caSecret: ""
 
-# The bucket for topics with tiering (docs/tiering.md).
+# The bucket for topics with tiering (docs/object-store.md).
 objectStore:
   # s3://BUCKET/PREFIX. Default: none.
   location: ""
@@ -73,6 +73,14 @@ objectStore:
   secret: ""
   # Instead of a Secret: an existing ServiceAccount with a web identity.
   serviceAccount: ""
+  # Whether that ServiceAccount has an EKS Pod Identity instead of a web identity.
+  podIdentity: false
+  # path or virtual-host. Default: path if there is an endpoint.
+  addressing: ""
+  # Server-side encryption: s3, kms or kms:KEY. Default: the bucket decides.
+  encryption: ""
+  # A Secret whose key "ca.crt" has the CA of the store's certificate.
+  caSecret: ""
 
 # The volume of each broker. Kubernetes refuses changes after the installation; the manual shows how to grow the volumes.
 storage:

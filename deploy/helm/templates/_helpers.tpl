@@ -69,9 +69,19 @@ certs: /etc/almadia/broker
 {{- if not (or .secret .serviceAccount) }}
 {{- fail "objectStore.location needs objectStore.secret or objectStore.serviceAccount" }}
 {{- end }}
+{{- if and .podIdentity .secret }}
+{{- fail "objectStore.podIdentity needs objectStore.serviceAccount instead of objectStore.secret" }}
+{{- end }}
 object-store: {{ quote .location }}
-object-credentials: {{ empty .secret | ternary "web-identity" "file:/etc/almadia/object-store/credentials" }}
-{{- range $key, $value := pick . "region" "endpoint" }}
+{{- if .secret }}
+object-credentials: file:/etc/almadia/object-store/credentials
+{{- else }}
+object-credentials: {{ empty .podIdentity | ternary "web-identity" "container" }}
+{{- end }}
+{{- if .caSecret }}
+object-tls-ca: /etc/almadia/object-store-ca/ca.crt
+{{- end }}
+{{- range $key, $value := pick . "region" "endpoint" "addressing" "encryption" }}
 {{- if $value }}
 object-{{ $key }}: {{ quote $value }}
 {{- end }}

@@ -34,6 +34,10 @@ spec:
         - name: object-store
           secret: {secretName: {{ quote . }}, defaultMode: 0440}
         {{- end }}
+        {{- with (.Values.objectStore).caSecret }}
+        - name: object-store-ca
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
         {{- with (.Values.jwt).caSecret }}
         - name: jwt-ca
           secret: {secretName: {{ quote . }}}
@@ -141,6 +145,9 @@ spec:
             {{- end }}
             {{- if (.Values.objectStore).secret }}
             - {name: object-store, mountPath: /etc/almadia/object-store, readOnly: true}
+            {{- end }}
+            {{- if (.Values.objectStore).caSecret }}
+            - {name: object-store-ca, mountPath: /etc/almadia/object-store-ca, readOnly: true}
             {{- end }}
             {{- if (.Values.jwt).caSecret }}
             - {name: jwt-ca, mountPath: /etc/almadia/jwt, readOnly: true}
