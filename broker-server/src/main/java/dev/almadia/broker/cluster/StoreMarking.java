@@ -85,6 +85,7 @@ final class StoreMarking {
         .callUnchecked(
             Lane.UPKEEP,
             store -> {
+              store.create();
               store.put(probe, content);
               return Bucket.has(store, probe) && !store.list(keys.top()).isEmpty();
             })
