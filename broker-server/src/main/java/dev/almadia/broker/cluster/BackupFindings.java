@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.internal.v1.CatalogReport;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.v1.Finding;
@@ -24,6 +26,7 @@ final class BackupFindings {
       "restore what you need of them, then run 'almadia store discard-other-histories'; see: almadia explain OTHER_HISTORY";
 
   private final List<Finding> findings = new ArrayList<>();
+  private final List<Finding> storeNotes = new ArrayList<>();
   private final Set<Integer> withoutStore = new HashSet<>();
   private final Map<String, Long> copyBytes = new TreeMap<>();
   private final Set<String> waitingSweeps = new TreeSet<>();
@@ -90,6 +93,24 @@ final class BackupFindings {
                   + "), so nothing is deleted there",
               OTHER_HISTORY_HINT));
     }
+  }
+
+  /** Notes that the store lies in the data directory, if a topic uses it. */
+  void addStoreInData(MetadataImage image) {
+    if (image.topics().values().stream()
+        .anyMatch(topic -> TopicTiering.wasEverOn(topic.config()))) {
+      storeNotes.add(
+          finding(
+              "NO_BACKUP",
+              Severity.SEVERITY_UNSPECIFIED,
+              "cluster",
+              "the object store lies in the broker's data directory, so it is no backup and frees no disk",
+              "move it elsewhere: almadia explain NO_BACKUP"));
+    }
+  }
+
+  List<Finding> storeNotes() {
+    return storeNotes;
   }
 
   private void addFailure(int broker, String subject, String problem) {

@@ -37,4 +37,7 @@ public interface ControlContext extends BrokerContext {
 
   /** Whether a broker was refused because its disk was put back to an older state. */
   boolean isPutBack(int brokerId);
+
+  /** Whether this broker's object store lies in its data directory. */
+  boolean hasStoreInData();
 }

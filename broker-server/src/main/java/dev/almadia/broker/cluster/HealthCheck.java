@@ -69,6 +69,9 @@ final class HealthCheck {
     }
     readings.forEach(this::checkDisk);
     readings.forEach((broker, reading) -> backup.addCatalog(broker, reading.status().getCatalog()));
+    if (context.hasStoreInData()) {
+      backup.addStoreInData(image);
+    }
     findings.addAll(backup.findings());
     findings.sort(Comparator.comparing((Finding finding) -> -finding.getSeverityValue()));
     return GetClusterHealthResponse.newBuilder()
@@ -76,6 +79,7 @@ final class HealthCheck {
         .addAllFindings(findings)
         .addAllNotes(notes())
         .addAllNotes(backup.notes())
+        .addAllNotes(backup.storeNotes())
         .addAllNotes(AdvisoryRules.ofUncompactedTopics(image))
         .build();
   }

@@ -526,6 +526,11 @@ public final class RunningBroker implements ControlContext {
   }
 
   @Override
+  public boolean hasStoreInData() {
+    return config.objects().address().isIn(config.data());
+  }
+
+  @Override
   public boolean isPutBack(int brokerId) {
     return peers.exchange().isPutBack(brokerId);
   }

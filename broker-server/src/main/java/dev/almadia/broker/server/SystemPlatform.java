@@ -54,7 +54,7 @@ public final class SystemPlatform implements Platform {
     this.security = security;
     this.loops = loops;
     pools = new Pools(prefix, config.threads(), meters, onFailure);
-    objects = new ObjectPools(prefix, config.objects().address());
+    objects = new ObjectPools(prefix, config.objects().address(), config.data());
     threads = new AgentThreads(prefix, loops.onlyLoop(), onFailure);
   }
 

@@ -207,7 +207,7 @@ final class DoctorChecks {
   /** What an upgrade has left to do is a note to the brokers, and a warning to the doctor. */
   private Optional<String> versionsNote() {
     for (Finding note : facts.health().getNotesList()) {
-      if (Set.of("UPGRADE_UNFINISHED", "COMPACTION_OFF", "RESTORE_COPYING")
+      if (Set.of("UPGRADE_UNFINISHED", "COMPACTION_OFF", "RESTORE_COPYING", "NO_BACKUP")
           .contains(note.getCode())) {
         warn(note.getCode(), note.getResource(), note.getMessage(), note.getHint());
       }

@@ -185,6 +185,7 @@ public final class TopicsCommand {
         }
         Topic created = client.admin().createTopic(request);
         output().one(created, table(List.of(created)));
+        NoBackup.warn(client.admin(), created, console);
       }
       console.say(
           validateOnly
@@ -231,6 +232,7 @@ public final class TopicsCommand {
               .row("replication factor", found.getReplicationFactor());
       if (global.format() == GlobalOptions.Format.table) {
         describeSize(admin.listPartitions(topic), table);
+        NoBackup.of(admin, found).ifPresent(text -> table.row("warning", text));
       }
       TopicConfigs.show(found.getConfig()).forEach(table::row);
       new TreeMap<>(found.getLabelsMap()).forEach((key, value) -> table.row("label " + key, value));
@@ -392,6 +394,9 @@ public final class TopicsCommand {
         }
         Topic updated = client.admin().updateTopic(request.build());
         output().one(updated, table(List.of(updated)));
+        if (config.containsKey(TopicConfigs.TIERING)) {
+          NoBackup.warn(client.admin(), updated, console);
+        }
       }
       console.say(validateOnly ? "valid; nothing was changed" : "changed");
       return ExitCode.OK;
