@@ -124,7 +124,7 @@ public final class TopicConfigs {
    *
    * @throws CliException with one line that names the key, and a near one if there is
    */
-  static TopicConfig parse(Map<String, String> settings) {
+  public static TopicConfig parse(Map<String, String> settings) {
     TopicConfig.Builder config = TopicConfig.newBuilder();
     try {
       settings.forEach((key, value) -> set(config, key, value));

@@ -58,6 +58,8 @@ public enum Feature {
   MOVE_PRECONDITIONS("move-preconditions", 2),
   /** A list says how far a pass has looked before that ends, so a restore knows what it lacks. */
   UNFINISHED_PASSES("unfinished-passes", 3),
+  /** A restored topic names the manifests that its partitions adopt. */
+  PINNED_RESTORES("pinned-restores", 3),
   /** Lists and catalogs record their epochs, which proves whose an object is. */
   LINEAGE("lineage", 3),
   /** A partition whose replicas are all lost can be restored in place. */
