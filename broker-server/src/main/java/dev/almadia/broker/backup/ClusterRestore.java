@@ -15,8 +15,12 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.read.PositionLookup;
+import dev.almadia.broker.partition.tier.Pins;
+import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
@@ -41,7 +45,9 @@ import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.RestoreClusterRequest;
 import dev.almadia.v1.RestoreClusterResponse;
+import dev.almadia.v1.RestoreSource;
 import dev.almadia.v1.SecurityMode;
+import dev.almadia.v1.StoreHistory;
 import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.Context;
 import java.util.ArrayList;
@@ -88,6 +94,11 @@ public final class ClusterRestore {
               request.getClusterId(),
               "is this cluster; restore one of its topics with restore_from"));
     }
+    TopicConfigs.checkKnownSettings(request.getConfig()).require();
+    TopicConfigs.check(request.getConfig()).require();
+    if (request.getHistory() > 1 || request.hasConfig()) {
+      restores.checkOptions();
+    }
     return LeaderCall.start(
         context,
         call.hop(),
@@ -102,8 +113,14 @@ public final class ClusterRestore {
           @Override
           public CompletableFuture<RestoreClusterResponse> runLocally(Route.Local leader) {
             return restores
-                .catalog(FIELD, request.getClusterId())
-                .thenCompose(catalog -> new Run(request, catalog, call.context()).run());
+                .cluster(FIELD, request.getClusterId(), request.getHistory())
+                .thenCompose(
+                    cluster ->
+                        restores
+                            .read(cluster::catalog)
+                            .thenCompose(
+                                catalog ->
+                                    new Run(request, cluster, catalog, call.context()).run()));
           }
 
           @Override
@@ -123,31 +140,47 @@ public final class ClusterRestore {
   /** One restore. Its steps run one at a time. */
   private final class Run {
     private final RestoreClusterRequest request;
+    private final SavedCluster cluster;
     private final Catalog catalog;
     private final Context call;
-    private final List<CatalogTopic> topics;
+
+    /** The topics that are restored. */
+    private final List<CatalogTopic> topics = new ArrayList<>();
+
+    private final List<String> problems = new ArrayList<>();
     private final List<TopicRestores.Plan> plans = new ArrayList<>();
 
     /** The restored partitions' ends, by Raft group. */
     private final Map<Long, Long> ends = new HashMap<>();
 
-    Run(RestoreClusterRequest request, Catalog catalog, Context call) {
+    Run(RestoreClusterRequest request, SavedCluster cluster, Catalog catalog, Context call) {
       this.request = request;
+      this.cluster = cluster;
       this.catalog = catalog;
       this.call = call;
-      this.topics =
-          catalog.getTopicsList().stream().filter(topic -> topic.getDeletedMs() == 0).toList();
     }
 
     CompletableFuture<RestoreClusterResponse> run() {
-      return Async.inTurn(context, topics, this::plan)
+      List<CatalogTopic> saved =
+          catalog.getTopicsList().stream().filter(topic -> topic.getDeletedMs() == 0).toList();
+      return restores
+          .read(store -> problems.addAll(cluster.problems(store)))
+          .thenCompose(ok -> Async.inTurn(context, saved, this::plan))
           .thenCompose(
-              ok -> request.getValidateOnly() ? CompletableFuture.completedFuture(ok) : carryOut())
+              ok -> {
+                cluster.checkHistory(histories());
+                return request.getValidateOnly()
+                    ? CompletableFuture.completedFuture(ok)
+                    : carryOut();
+              })
           .thenApply(
               ok ->
                   RestoreClusterResponse.newBuilder()
                       .setCatalogTimeMs(catalog.getTimeMs())
                       .addAllTopics(plans.stream().map(TopicRestores.Plan::report).toList())
+                      .addAllProblems(problems)
+                      .setHistory(cluster.history())
+                      .addAllHistories(histories())
                       .setGroups(catalog.getGroupsCount())
                       .setQueueGroups(catalog.getQueueGroupsCount())
                       .setSecurityWasEnforced(
@@ -156,27 +189,56 @@ public final class ClusterRestore {
                       .build());
     }
 
+    private List<StoreHistory> histories() {
+      return cluster.histories(plans.stream().map(plan -> plan.report().getHistoriesList()));
+    }
+
     /** Nothing is changed if a topic with records would meet another of its name. */
     private CompletableFuture<?> plan(CatalogTopic saved) {
+      TopicImage present = context.image().topic(saved.getTopic().getTopic());
+      CreateTopicRequest.Builder create = CreateTopicRequest.newBuilder();
+      if (TopicTiering.wasEverOn(saved.getTopic().getConfig())) {
+        if (present != null && !isFrom(present.config().getRestoredFrom(), saved)) {
+          return Async.refused(
+              BrokerError.of(
+                  ErrorReason.ERROR_REASON_TOPIC_EXISTS,
+                  "Topic '"
+                      + present.name()
+                      + "' exists and is not from this restore; delete it, or restore topics one by one under other names",
+                  "topic",
+                  present.name()));
+        }
+        create
+            .getTopicBuilder()
+            .setConfig(present == null ? request.getConfig() : present.config());
+      }
       return restores
-          .plan(CreateTopicRequest.getDefaultInstance(), request.getClusterId(), saved)
-          .thenAccept(
-              plan -> {
-                TopicImage present = context.image().topic(saved.getTopic().getTopic());
-                if (present != null
-                    && plan.source() != null
-                    && !present.config().getRestoredFrom().equals(plan.source())) {
-                  throw new BrokerException(
-                      BrokerError.of(
-                          ErrorReason.ERROR_REASON_TOPIC_EXISTS,
-                          "Topic '"
-                              + present.name()
-                              + "' exists and is not from this restore; delete it, or restore topics one by one under other names",
-                          "topic",
-                          present.name()));
-                }
-                plans.add(plan);
-              });
+          .plan(create.build(), cluster, saved)
+          .thenApply(plan -> topics.add(saved) && plans.add(plan))
+          .exceptionallyCompose(thrown -> leaveOut(saved, thrown));
+    }
+
+    private boolean isFrom(RestoreSource source, CatalogTopic saved) {
+      return Pins.clusterOf(source.getClusterId()).equals(cluster.clusterId())
+          && source.getGroupIdsList().equals(saved.getGroupIdsList())
+          && (source.getHistory() == 0 || source.getHistory() == cluster.history());
+    }
+
+    /** If the store still gives the catalogs, it refuses only this topic, and the others go on. */
+    private CompletableFuture<Boolean> leaveOut(CatalogTopic saved, Throwable thrown) {
+      if (!(Statuses.unwrap(thrown) instanceof BrokerException e)
+          || e.error().reason() != ErrorReason.ERROR_REASON_OBJECT_STORE_UNUSABLE) {
+        return CompletableFuture.failedFuture(thrown);
+      }
+      return restores
+          .cluster(FIELD, cluster.clusterId(), cluster.history())
+          .thenApply(
+              unused ->
+                  problems.add(
+                      "topic '"
+                          + saved.getTopic().getTopic()
+                          + "' is left out until you repeat the command: "
+                          + e.error().message()));
     }
 
     private CompletableFuture<Ok> carryOut() {
@@ -197,10 +259,7 @@ public final class ClusterRestore {
           image.topics().values().stream()
               .anyMatch(
                   topic ->
-                      topic
-                          .config()
-                          .getRestoredFrom()
-                          .getClusterId()
+                      Pins.clusterOf(topic.config().getRestoredFrom().getClusterId())
                           .equals(request.getClusterId()));
       return hasBegun || rules.equals(ChangeAccess.getDefaultInstance())
           ? CompletableFuture.completedFuture(Ok.OK)
@@ -217,10 +276,15 @@ public final class ClusterRestore {
           new TopicCommands.CreateLimits(parts.facts().maxPartitions(), context::isReachable);
       return image.topic(plan.report().getTopic()) != null
           ? CompletableFuture.completedFuture(Ok.OK)
-          : propose(
-              plan.finish(
-                  TopicCommands.create(image, plan.request(), limits, context.wallMillis())
-                      .value()));
+          : restores
+              .pin(plan)
+              .thenCompose(
+                  ok ->
+                      propose(
+                          plan.finish(
+                              TopicCommands.create(
+                                      context.image(), plan.request(), limits, context.wallMillis())
+                                  .value())));
     }
 
     private CompletableFuture<Ok> propose(MetadataCommand command) {

@@ -9,23 +9,25 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
-import dev.almadia.broker.partition.core.segment.ObjectKeys;
-import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
+import dev.almadia.broker.partition.tier.Pins;
+import dev.almadia.broker.partition.tier.SavedCluster;
+import dev.almadia.broker.partition.tier.SavedPartition;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
-import dev.almadia.internal.v1.Catalog;
 import dev.almadia.internal.v1.CatalogTopic;
 import dev.almadia.internal.v1.MetadataCommand;
-import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.store.StoreException;
+import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Permission;
@@ -33,9 +35,12 @@ import dev.almadia.v1.RestoreSource;
 import dev.almadia.v1.RestoredTopic;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,17 +53,29 @@ public final class TopicRestores {
   /** One request reads the manifests of this many partitions. */
   private static final int MANIFESTS_AT_ONCE = 16;
 
+  /** A rebuild takes long, so a restore leaves half of its lane to the manifests of others. */
+  private static final int REQUESTS_AT_ONCE = Lane.UPKEEP.threads() / 2;
+
+  private static final int GAPS_MAX = 1000;
+
   private final ControlContext context;
   private final StoreMarking marking;
   private final Bucket bucket;
 
-  /** A request for a new topic, and where its records come from; null for an empty topic. */
-  public record Plan(
-      CreateTopicRequest request, @Nullable RestoreSource source, RestoredTopic report) {
+  /** A request for a new topic, and which lists it adopts; null for an empty topic. */
+  public record Plan(CreateTopicRequest request, @Nullable Pins pins, RestoredTopic report) {
+    /** Where its records come from; null for an empty topic. */
+    public @Nullable RestoreSource source() {
+      return pins == null ? null : pins.source(report.getHistory());
+    }
+
     public MetadataCommand finish(MetadataCommand create) {
+      RestoreSource source = source();
       return source == null ? create : TopicTiering.restoring(create, source);
     }
   }
+
+  private record Planned(Pins.Pin pin, RestoredTopic report) {}
 
   public TopicRestores(ControlParts parts) {
     this.context = parts.context();
@@ -77,6 +94,11 @@ public final class TopicRestores {
    */
   CompletableFuture<Plan> plan(CreateTopicRequest request, CallContext call) {
     String from = request.getRestoreFrom();
+    if (from.isEmpty() && request.getRestoreHistory() != 0) {
+      return Async.refused(
+          Errors.invalid(
+              "restore_history", String.valueOf(request.getRestoreHistory()), "needs " + FIELD));
+    }
     if (from.isEmpty()) {
       Plan empty = new Plan(request, null, RestoredTopic.getDefaultInstance());
       return TopicTiering.isOn(request.getTopic().getConfig()) && call.hop() != Hop.FORWARDED
@@ -93,37 +115,91 @@ public final class TopicRestores {
                 null, TopicServiceGrpc.getCreateTopicMethod().getFullMethodName()))
         .require();
     Features.check(Feature.OBJECT_STORE, context.image()).require();
+    if (request.getRestoreHistory() > 1) {
+      checkOptions();
+    }
     int slash = from.indexOf('/');
     String clusterId = slash < 0 ? context.image().clusterId() : from.substring(0, slash);
-    CompletableFuture<Catalog> saved =
-        slash < 0
-            ? readable(
-                bucket.callUnchecked(
-                    Lane.UPKEEP, store -> Backups.newestCatalog(store, bucket.keys())))
-            : catalog(FIELD, clusterId);
-    return saved
+    return cluster(FIELD, clusterId, request.getRestoreHistory())
+        .thenCompose(cluster -> plan(request, cluster, from.substring(slash + 1)))
         .thenCompose(
-            catalog ->
-                plan(
-                    request, clusterId, Backups.topicOf(catalog, FIELD, from.substring(slash + 1))))
-        .thenCompose(
-            plan -> {
-              if (plan.report().getNewestAppendMs() == 0) {
-                throw Backups.notSaved(from);
-              }
-              return checkStore().thenApply(ok -> plan);
-            });
+            plan ->
+                checkStore()
+                    .thenCompose(
+                        ok ->
+                            request.getValidateOnly()
+                                ? CompletableFuture.completedFuture(ok)
+                                : pin(plan))
+                    .thenApply(ok -> plan));
   }
 
-  /** The newest catalog of a cluster that a request names. */
-  public CompletableFuture<Catalog> catalog(String field, String clusterId) {
-    return readable(
-        bucket.callUnchecked(Lane.UPKEEP, store -> Backups.catalogOf(store, field, clusterId)));
+  /** A metadata leader of version 0.3.0 would ignore a history and the settings of a cluster. */
+  public void checkOptions() {
+    if (!context.image().brokersBelow(Feature.PINNED_RESTORES.level()).isEmpty()) {
+      Features.check(Feature.PINNED_RESTORES, context.image()).require();
+    }
   }
 
-  /** Plans the restore of a catalog's topic. The request's settings override the saved ones. */
+  /** Reads the catalogs of a cluster that a request names. */
+  public CompletableFuture<SavedCluster> cluster(String field, String clusterId, int history) {
+    boolean isOwn = clusterId.equals(context.image().clusterId());
+    return read(
+        store ->
+            SavedCluster.read(
+                store, field, clusterId, history, isOwn ? () -> context.image().catalogs() : null));
+  }
+
+  private CompletableFuture<Plan> plan(
+      CreateTopicRequest request, SavedCluster cluster, String name) {
+    return read(store -> cluster.topic(store, name))
+        .thenCompose(
+            saved ->
+                plan(request, cluster, saved)
+                    .thenCombine(
+                        read(store -> cluster.problems(store, saved)),
+                        (plan, problems) -> {
+                          cluster.checkHistory(plan.report().getHistoriesList());
+                          RestoredTopic report =
+                              plan.report().toBuilder().addAllProblems(problems).build();
+                          checkNotEmpty(request.getRestoreFrom(), plan, report);
+                          return new Plan(plan.request(), plan.pins(), report);
+                        }));
+  }
+
+  private static void checkNotEmpty(String from, Plan plan, RestoredTopic report) {
+    if (plan.pins() == null) {
+      throw Backups.notSaved(from);
+    }
+    // A lost object can be put back, so its topic is restored even if nothing else is left.
+    if (report.getNewestAppendMs() == 0
+        && report.getGapsList().stream().allMatch(gap -> gap.getToOffset() == 0)) {
+      throw Backups.notSaved(
+          from,
+          (report.getGapsCount() == 0
+                  ? "they are uploaded after tiering.lag, and stay as long as retention keeps them"
+                  : "partition "
+                      + report.getGaps(0).getPartition()
+                      + " "
+                      + report.getGaps(0).getMessage())
+              + (report.getHistoriesCount() > 1
+                  ? "; try another of its " + report.getHistoriesCount() + " histories"
+                  : ""));
+    }
+  }
+
+  /** As the next method, in the history that the request names. */
   public CompletableFuture<Plan> plan(
       CreateTopicRequest request, String clusterId, CatalogTopic saved) {
+    return cluster(FIELD, clusterId, request.getRestoreHistory())
+        .thenCompose(cluster -> plan(request, cluster, saved));
+  }
+
+  /**
+   * Plans the restore of a catalog's topic, and writes nothing. The request's settings override the
+   * saved ones.
+   */
+  public CompletableFuture<Plan> plan(
+      CreateTopicRequest request, SavedCluster cluster, CatalogTopic saved) {
     Topic asked = request.getTopic();
     int partitions = saved.getGroupIdsCount();
     if (asked.getPartitions() != 0 && asked.getPartitions() != partitions) {
@@ -140,74 +216,82 @@ public final class TopicRestores {
               topic.getReplicationFactor(),
               ReplicaPlacement.activeBrokers(context.image()).size()));
     }
-    RestoreSource source =
-        RestoreSource.newBuilder()
-            .setClusterId(clusterId)
-            .addAllGroupIds(saved.getGroupIdsList())
-            .build();
+    CreateTopicRequest create = request.toBuilder().setTopic(topic).build();
     RestoredTopic.Builder report =
-        RestoredTopic.newBuilder().setTopic(topic.getTopic()).setPartitions(partitions);
+        RestoredTopic.newBuilder()
+            .setTopic(topic.getTopic())
+            .setPartitions(partitions)
+            .setHistory(cluster.history());
     if (!TopicTiering.wasEverOn(saved.getTopic().getConfig())) {
-      return CompletableFuture.completedFuture(
-          new Plan(request.toBuilder().setTopic(topic).build(), null, report.build()));
+      report.addAllHistories(cluster.histories(Stream.of()));
+      return CompletableFuture.completedFuture(new Plan(create, null, report.build()));
     }
-    List<CompletableFuture<List<RestoredTopic>>> reads =
-        Lists.partition(IntStream.range(0, partitions).boxed().toList(), MANIFESTS_AT_ONCE).stream()
-            .map(
-                some ->
-                    readable(
-                        bucket.callUnchecked(
-                            Lane.UPKEEP,
-                            store ->
-                                some.stream()
-                                    .map(
-                                        number ->
-                                            reportOf(
-                                                number,
-                                                Backups.manifest(
-                                                        store,
-                                                        new ObjectKeys(clusterId),
-                                                        source.getGroupIds(number),
-                                                        "")
-                                                    .list()))
-                                    .toList())))
-            .toList();
-    return Async.all(reads)
+    RetentionLimits limits = RetentionLimits.of(TopicConfigs.withDefaults(topic.getConfig()));
+    return readPartitions(cluster, saved, limits)
         .thenApply(
             all -> {
-              all.stream()
-                  .flatMap(List::stream)
-                  .forEach(
-                      one ->
-                          report
-                              .setRecords(report.getRecords() + one.getRecords())
-                              .setBytes(report.getBytes() + one.getBytes())
-                              .setNewestAppendMs(
-                                  Math.max(report.getNewestAppendMs(), one.getNewestAppendMs()))
-                              .addAllIncompletePartitions(one.getIncompletePartitionsList()));
-              return new Plan(request.toBuilder().setTopic(topic).build(), source, report.build());
+              all.forEach(one -> add(one.report, report));
+              report.addAllHistories(
+                  cluster.histories(all.stream().map(one -> one.report.getHistoriesList())));
+              Pins pins =
+                  new Pins(
+                      bucket.keys(),
+                      cluster.clusterId(),
+                      all.stream().map(Planned::pin).toList(),
+                      Features.isUsed(Feature.PINNED_RESTORES, context.image()));
+              return new Plan(create, pins, report.build());
             });
   }
 
-  private static RestoredTopic reportOf(int partition, SegmentList manifest) {
-    List<Segment> uploaded = manifest.uploadedPart().segments();
-    long trimmed =
-        uploaded.isEmpty()
-            ? 0
-            : Math.min(
-                uploaded.get(0).getRecords(),
-                Math.max(0, manifest.state().getStartOffset() - uploaded.get(0).getFirstOffset()));
-    return RestoredTopic.newBuilder()
-        .setRecords(uploaded.stream().mapToLong(Segment::getRecords).sum() - trimmed)
-        .setBytes(manifest.uploadedBytes())
-        .setNewestAppendMs(uploaded.stream().mapToLong(Segment::getLastAppendMs).max().orElse(0))
-        .addAllIncompletePartitions(
-            manifest.mayRestoreWithoutKeys() ? List.of(partition) : List.of())
-        .build();
+  private CompletableFuture<List<Planned>> readPartitions(
+      SavedCluster cluster, CatalogTopic saved, RetentionLimits limits) {
+    long nowMs = context.wallMillis();
+    Function<List<Integer>, CompletableFuture<List<Planned>>> readSome =
+        numbers ->
+            read(
+                store -> {
+                  List<Planned> some = new ArrayList<>();
+                  for (int number : numbers) {
+                    SavedPartition one = cluster.partition(store, saved, number);
+                    some.add(new Planned(Pins.Pin.of(one), one.report(number, limits, nowMs)));
+                  }
+                  return some;
+                });
+    List<Integer> numbers = IntStream.range(0, saved.getGroupIdsCount()).boxed().toList();
+    List<Planned> all = new ArrayList<>();
+    return Async.inTurn(
+            context,
+            Lists.partition(Lists.partition(numbers, MANIFESTS_AT_ONCE), REQUESTS_AT_ONCE),
+            requests ->
+                Async.all(requests.stream().map(readSome).toList())
+                    .thenAccept(read -> read.forEach(all::addAll)))
+        .thenApply(ok -> all);
   }
 
-  private static <T> CompletableFuture<T> readable(CompletableFuture<T> read) {
-    return read.exceptionallyCompose(TopicRestores::refusal);
+  private static void add(RestoredTopic partition, RestoredTopic.Builder sum) {
+    sum.setRecords(sum.getRecords() + partition.getRecords())
+        .setBytes(sum.getBytes() + partition.getBytes())
+        .setNewestAppendMs(Math.max(sum.getNewestAppendMs(), partition.getNewestAppendMs()))
+        .setExpiredRecords(sum.getExpiredRecords() + partition.getExpiredRecords())
+        .addAllIncompletePartitions(partition.getIncompletePartitionsList())
+        .addAllRebuiltPartitions(partition.getRebuiltPartitionsList());
+    partition.getGapsList().stream().limit(GAPS_MAX - sum.getGapsCount()).forEach(sum::addGaps);
+    partition.getExpiredByList().stream()
+        .filter(key -> !sum.getExpiredByList().contains(key))
+        .forEach(sum::addExpiredBy);
+  }
+
+  /** Saves the lists that a plan's source names. Call it after {@link #checkStore}. */
+  public CompletableFuture<Ok> pin(Plan plan) {
+    Pins pins = plan.pins();
+    return pins == null || !pins.needsSaving()
+        ? CompletableFuture.completedFuture(Ok.OK)
+        : bucket.run(Lane.UPKEEP, pins::save).exceptionallyCompose(TopicRestores::refusal);
+  }
+
+  /** Reads a source, which may lie in a store that does not have this cluster's marker yet. */
+  public <T> CompletableFuture<T> read(Function<ObjectStore, T> request) {
+    return bucket.callUnchecked(Lane.UPKEEP, request).exceptionallyCompose(TopicRestores::refusal);
   }
 
   /**
@@ -220,9 +304,9 @@ public final class TopicRestores {
       return Async.refused(
           BrokerError.of(
               ErrorReason.ERROR_REASON_DATA_CORRUPTION,
-              "The restore cannot go on: "
+              "The object store has changed during the call: "
                   + cause.getMessage()
-                  + "; without that object, the one before it is used"));
+                  + "; repeat the command"));
     }
     return cause instanceof BrokerException e && Retryable.isOfObjectStore(e.error())
         ? Async.refused(

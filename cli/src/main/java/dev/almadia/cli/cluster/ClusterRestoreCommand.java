@@ -2,12 +2,16 @@
 package dev.almadia.cli.cluster;
 
 import dev.almadia.cli.common.AdminCommand;
+import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.RestoredTopics;
+import dev.almadia.cli.topics.TopicConfigs;
 import dev.almadia.client.Admin;
 import dev.almadia.v1.RestoreClusterRequest;
 import dev.almadia.v1.RestoreClusterResponse;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -15,12 +19,13 @@ import picocli.CommandLine.Option;
 @Command(
     name = "restore",
     description = {
-      "Create another cluster's topics, access rules, consumer offsets and queue groups from the object store, with all uploaded records.",
-      "It can be repeated, and then adds what is missing. Exit code 7 if a partition may lack keys."
+      "Create another cluster's topics, access rules and consumer offsets from the object store, with all uploaded records.",
+      "It can be repeated, and then adds what is missing. Exit code 7 if something may be lacking."
     },
     footer = {
       "  almadia cluster restore --from CLUSTER_ID --dry-run",
       "  almadia cluster restore --from CLUSTER_ID",
+      "  almadia cluster restore --from CLUSTER_ID --config retention.time=forever",
       ""
     })
 final class ClusterRestoreCommand extends AdminCommand {
@@ -33,20 +38,42 @@ final class ClusterRestoreCommand extends AdminCommand {
       description = "The cluster to restore; the error for an unknown one lists those in the store")
   private String clusterId = "";
 
+  @Option(names = "--history", paramLabel = "N", description = RestoredTopics.HISTORY_HELP)
+  private int history = 1;
+
+  @Option(
+      names = {"--config", "--set"},
+      paramLabel = "KEY=VALUE",
+      description =
+          "Override a saved setting of all topics with tiering, such as retention.time=forever; repeatable, with the keys of 'topics create'")
+  private Map<String, String> config = new LinkedHashMap<>();
+
   @Option(
       names = {"--dry-run", "--validate-only"},
       description = "Only show what would be restored")
   private boolean validateOnly;
 
   @Override
-  protected int run(Admin admin) {
-    RestoreClusterResponse response =
-        admin.restoreCluster(
-            RestoreClusterRequest.newBuilder()
-                .setClusterId(clusterId)
-                .setValidateOnly(validateOnly)
-                .build(),
-            global.timeoutOr(TIMEOUT_DEFAULT));
+  protected int run(Admin admin) throws InterruptedException {
+    RestoredTopics.checkHistory(history);
+    RestoreClusterRequest.Builder request =
+        RestoreClusterRequest.newBuilder().setClusterId(clusterId).setHistory(history);
+    if (!config.isEmpty()) {
+      request.setConfig(TopicConfigs.parse(config));
+    }
+    boolean hasOptions = history > 1 || !config.isEmpty();
+    boolean mayPause = !validateOnly && RestoredTopics.isWatched(console);
+    if (hasOptions || mayPause) {
+      RestoreClusterResponse planned = send(admin, request, true);
+      if (hasOptions) {
+        RestoredTopics.checkUnderstood(
+            planned.getHistory(), history > 1 ? "--history" : "--config");
+      }
+      if (mayPause) {
+        RestoredTopics.pauseForRetention(planned.getTopicsList(), console);
+      }
+    }
+    RestoreClusterResponse response = send(admin, request, validateOnly);
     output()
         .list(response, response.getTopicsList(), RestoredTopics.table(response.getTopicsList()));
     console.say(
@@ -66,6 +93,15 @@ final class ClusterRestoreCommand extends AdminCommand {
       console.say(
           "that cluster enforced security, and this one does not; next: almadia security enforce");
     }
-    return RestoredTopics.exitCode(response.getTopicsList(), console);
+    RestoredTopics.sayHistories(response.getHistory(), response.getHistoriesList(), console);
+    int exitCode = RestoredTopics.finish(response.getTopicsList(), !validateOnly, console);
+    response.getProblemsList().forEach(problem -> console.say("almadia: " + problem));
+    return response.getProblemsCount() > 0 ? ExitCode.PARTLY_DONE : exitCode;
+  }
+
+  private RestoreClusterResponse send(
+      Admin admin, RestoreClusterRequest.Builder request, boolean isDryRun) {
+    return admin.restoreCluster(
+        request.setValidateOnly(isDryRun).build(), global.timeoutOr(TIMEOUT_DEFAULT));
   }
 }

@@ -1,87 +1,70 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
-import dev.almadia.broker.partition.core.record.KafkaBatches;
-import dev.almadia.broker.partition.core.record.StoredBatches;
-import dev.almadia.broker.partition.core.segment.ObjectKeys;
-import dev.almadia.broker.partition.core.segment.SegmentIndex;
-import dev.almadia.broker.partition.core.segment.SegmentReader;
-import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.tier.Backups;
-import dev.almadia.broker.transport.grpc.ByteSlices;
+import dev.almadia.broker.partition.tier.SavedCluster;
+import dev.almadia.broker.partition.tier.SavedPartition;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.topics.RestoredTopics;
 import dev.almadia.client.ReadRecord;
-import dev.almadia.codec.CodecException;
 import dev.almadia.internal.v1.CatalogTopic;
-import dev.almadia.internal.v1.Segment;
-import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStoreException;
 import dev.almadia.storage.objects.StoreAddress;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Filter;
-import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
-import dev.almadia.v1.RecordSet;
+import dev.almadia.v1.RestoreGap;
+import dev.almadia.v1.RestoredTopic;
+import dev.almadia.v1.StoreHistory;
 import java.util.List;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Reads a topic's uploaded records from the object store, without a broker. */
 final class BucketReader {
-  private static final long READ_BYTES = 8 << 20;
-
   @Mixin StoreOptions options = new StoreOptions();
 
-  /** Reads the partitions one after the other; all if none is named. */
-  void run(
+  @Option(
+      names = "--history",
+      paramLabel = "N",
+      description =
+          "With --from-store: which history to read, if the store has several (default 1)")
+  private @Nullable Integer history;
+
+  void checkUnused() {
+    options.checkUnused();
+    if (history != null) {
+      throw CliException.usage("--history needs --from-store");
+    }
+  }
+
+  /** Reads the partitions one after the other; all if none is named. Returns what they lack. */
+  RestoredTopic run(
       String source, OffsetRange range, List<Integer> partitions, Filter filter, RecordSink sink) {
+    int number = history == null ? 1 : history;
+    RestoredTopics.checkHistory(number);
     StoreAddress address = options.address();
     try (ObjectStore store = address.open()) {
       int slash = source.indexOf('/');
       String clusterId = slash < 0 ? onlyCluster(store) : source.substring(0, slash);
-      CatalogTopic topic =
-          Backups.topicOf(
-              Backups.catalogOf(store, "cluster", clusterId), "topic", source.substring(slash + 1));
-      String name = topic.getTopic().getTopic();
-      if (!TopicTiering.wasEverOn(topic.getTopic().getConfig())) {
-        throw new CliException(
-            ExitCode.PRECONDITION,
-            "topic '" + name + "' has uploaded nothing; it needs tiering=on");
-      }
-      if (partitions.stream()
-          .anyMatch(number -> number < 0 || number >= topic.getGroupIdsCount())) {
-        throw new CliException(
-            ExitCode.NOT_FOUND,
-            "topic '" + name + "' has partitions 0 to " + (topic.getGroupIdsCount() - 1));
-      }
-      for (int number = 0;
-          number < topic.getGroupIdsCount() && sink.wantsMore() && sink.flush();
-          number++) {
-        if (partitions.isEmpty() || partitions.contains(number)) {
-          new Scan(
-                  store,
-                  Backups.manifest(store, new ObjectKeys(clusterId), topic.getGroupIds(number), ""),
-                  number,
-                  range)
-              .run(
-                  read ->
-                      (matches(filter, read.record()) && range.times().contains(read.timestampMs()))
-                          ? sink.write(name, read)
-                          : sink.wantsMore(),
-                  sink::flush);
-        }
-      }
+      SavedCluster cluster = SavedCluster.read(store, "source", clusterId, number, null);
+      Source found = new Source(store, cluster, cluster.topic(store, source.substring(slash + 1)));
+      return found.read(found.numbersOf(partitions), range, filter, sink);
     } catch (BrokerException e) {
-      throw new CliException(ExitCode.NOT_FOUND, Errors.oneLine(e.error().message()));
+      throw new CliException(
+          e.error().reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION
+              ? ExitCode.FAILED
+              : ExitCode.NOT_FOUND,
+          Errors.oneLine(e.error().message()));
     } catch (ObjectStoreException e) {
       throw new CliException(
           e.reason() == ObjectStoreException.Reason.UNAVAILABLE
@@ -93,13 +76,78 @@ final class BucketReader {
     }
   }
 
+  private record Source(ObjectStore store, SavedCluster cluster, CatalogTopic topic) {
+    private String name() {
+      return topic.getTopic().getTopic();
+    }
+
+    List<Integer> numbersOf(List<Integer> named) {
+      if (!TopicTiering.wasEverOn(topic.getTopic().getConfig())) {
+        throw new CliException(
+            ExitCode.PRECONDITION,
+            "topic '" + name() + "' has uploaded nothing; it needs tiering=on");
+      }
+      if (named.stream().anyMatch(number -> number < 0 || number >= topic.getGroupIdsCount())) {
+        throw new CliException(
+            ExitCode.NOT_FOUND,
+            "topic '" + name() + "' has partitions 0 to " + (topic.getGroupIdsCount() - 1));
+      }
+      return IntStream.range(0, topic.getGroupIdsCount())
+          .filter(number -> named.isEmpty() || named.contains(number))
+          .boxed()
+          .toList();
+    }
+
+    RestoredTopic read(List<Integer> numbers, OffsetRange range, Filter filter, RecordSink sink) {
+      List<StoreHistory> histories = cluster.histories(Stream.of());
+      // Only a partition can have a number beyond the catalogs'. A wrong one must print nothing.
+      for (int number = 0;
+          number < topic.getGroupIdsCount() && histories.size() < cluster.history();
+          number++) {
+        histories = joined(histories, cluster.partition(store, topic, number));
+      }
+      cluster.checkHistory(histories);
+      RestoredTopic.Builder report =
+          RestoredTopic.newBuilder()
+              .setTopic(name())
+              .setHistory(cluster.history())
+              .addAllProblems(cluster.problems(store, topic));
+      Predicate<ReadRecord> take =
+          read ->
+              (matches(filter, read.record()) && range.times().contains(read.timestampMs()))
+                  ? sink.write(name(), read)
+                  : sink.wantsMore();
+      for (int number : numbers) {
+        if (!sink.wantsMore() || !sink.flush()) {
+          break;
+        }
+        SavedPartition saved = cluster.partition(store, topic, number);
+        histories = joined(histories, saved);
+        List<RestoreGap> gaps =
+            new BucketScan(store, saved, number, range)
+                .run(take, () -> sink.flush() && sink.wantsMore());
+        if (saved.origin() == SavedPartition.Origin.REBUILT) {
+          report.addRebuiltPartitions(number);
+        }
+        if (!gaps.isEmpty()) {
+          report.addIncompletePartitions(number).addAllGaps(SavedPartition.shortened(number, gaps));
+        }
+      }
+      return report.addAllHistories(histories).build();
+    }
+
+    private List<StoreHistory> joined(List<StoreHistory> known, SavedPartition partition) {
+      return cluster.histories(Stream.of(known, partition.histories()));
+    }
+  }
+
   private static String onlyCluster(ObjectStore store) {
     List<String> clusters = Backups.clusters(store);
     if (clusters.size() != 1) {
       throw new CliException(
           ExitCode.NOT_FOUND,
           clusters.isEmpty()
-              ? "no cluster has a catalog there; check --from-store"
+              ? "no cluster has a catalog or a partition's folder there; check --from-store"
               : "several clusters are there; write CLUSTER_ID/TOPIC with one of "
                   + String.join(", ", clusters));
     }
@@ -109,114 +157,5 @@ final class BucketReader {
   private static boolean matches(Filter filter, Record record) {
     return record.getKey().startsWith(filter.getKeyPrefix())
         && record.getHeadersList().containsAll(filter.getHeadersList());
-  }
-
-  /** The read of one partition. */
-  private static final class Scan {
-    private final ObjectStore store;
-    private final TieringRules.Manifest manifest;
-    private final int partition;
-    private final long startOffset;
-    private final long endOffset;
-    private final long toOffset;
-    private long offset;
-
-    Scan(ObjectStore store, TieringRules.Manifest manifest, int partition, OffsetRange range) {
-      this.store = store;
-      this.manifest = manifest;
-      this.partition = partition;
-      this.startOffset = manifest.list().state().getStartOffset();
-      this.endOffset = TieringRules.restoredEnd(manifest.list());
-      this.toOffset =
-          range.to() == null || range.to().isTime()
-              ? endOffset
-              : Math.min(endOffset, resolve(range.to()));
-      this.offset = resolve(range.from());
-    }
-
-    private long resolve(OffsetRange.Point point) {
-      Position position = point.position();
-      long found =
-          position.hasOffset()
-              ? position.getOffset()
-              : position.hasTailRecords()
-                  ? endOffset - position.getTailRecords()
-                  : position.hasTimestampMs()
-                      ? offsetOfTime(position.getTimestampMs())
-                      : position.hasLatest() ? endOffset : startOffset;
-      return Math.max(startOffset, found) + point.shift();
-    }
-
-    private long offsetOfTime(long timeMs) {
-      for (Segment segment : manifest.list().uploadedPart().segments()) {
-        long found =
-            segment.getHighestTimestampMs() < timeMs
-                ? -1
-                : read(segment, reader -> reader.offsetOfTime(timeMs, startOffset));
-        if (found >= 0) {
-          return found;
-        }
-      }
-      return endOffset;
-    }
-
-    private <T> T read(Segment segment, Function<SegmentReader, T> reading) {
-      String key = manifest.keys().objectOf(manifest.raftGroupId(), segment);
-      SegmentReader.Source object = (position, length) -> store.get(key, position, length);
-      try {
-        return reading.apply(
-            new SegmentReader(segment, SegmentIndex.read(segment, object), object));
-      } catch (StoreException e) {
-        throw ObjectStoreException.damaged(key, String.valueOf(e.getMessage()));
-      }
-    }
-
-    /** Goes on while both functions return true. */
-    void run(Predicate<ReadRecord> take, BooleanSupplier flush) {
-      for (Segment segment : manifest.list().uploadedPart().segments()) {
-        if (offset < Math.min(toOffset, segment.getEndOffset())
-            && !read(segment, reader -> scan(reader, take, flush))) {
-          return;
-        }
-      }
-    }
-
-    private boolean scan(SegmentReader reader, Predicate<ReadRecord> take, BooleanSupplier flush) {
-      while (reader.hasRecordsFrom(offset)) {
-        List<SegmentReader.Batch> batches = reader.read(offset, READ_BYTES);
-        for (SegmentReader.Batch batch : batches) {
-          if (!batch.isAborted() && !recordsOf(StoredBatches.read(batch.bytes())).allMatch(take)) {
-            return false;
-          }
-          offset = batch.nextOffset();
-        }
-        if (offset >= toOffset || !flush.getAsBoolean()) {
-          return false;
-        }
-        if (batches.isEmpty()) {
-          break;
-        }
-      }
-      return true;
-    }
-
-    private Stream<ReadRecord> recordsOf(StoredBatches.Stored batch) {
-      try {
-        List<Record> records =
-            KafkaBatches.isMarker(batch)
-                ? List.of()
-                : RecordSet.parseFrom(ByteSlices.share(batch.plain().records())).getRecordsList();
-        return IntStream.range(0, records.size())
-            .mapToObj(
-                i ->
-                    new ReadRecord(
-                        partition, batch.offsetOf(i), batch.appendTimeMs(), records.get(i)))
-            .filter(read -> read.offset() >= offset && read.offset() < toOffset);
-      } catch (InvalidProtocolBufferException | CodecException e) {
-        throw new StoreException(
-            StoreException.Reason.CORRUPT,
-            "the batch at offset " + batch.firstOffset() + " cannot be decoded");
-      }
-    }
   }
 }

@@ -6,10 +6,12 @@ import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
 import dev.almadia.cli.text.Units;
+import dev.almadia.cli.topics.RestoredTopics;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Subscription;
+import dev.almadia.v1.RestoredTopic;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -129,7 +131,7 @@ public final class ConsumeCommand extends ClientCommand {
       if (store.options.location != null) {
         return readStore();
       }
-      store.options.checkUnused();
+      store.checkUnused();
       return reading.group == null ? readRange() : readAsMember();
     }
   }
@@ -145,11 +147,13 @@ public final class ConsumeCommand extends ClientCommand {
       throw CliException.usage(
           "--from-store counts the last records in each partition; leave out -n, or name one with -p");
     }
-    store.run(topics.get(0), wanted, partitions, choices.toOptions().filter(), new Lines());
+    RestoredTopic read =
+        store.run(topics.get(0), wanted, partitions, choices.toOptions().filter(), new Lines());
     if (meta) {
       console.say(Units.records(written));
     }
-    return ExitCode.OK;
+    RestoredTopics.sayHistories(read.getHistory(), read.getHistoriesList(), console);
+    return RestoredTopics.exitCode(List.of(read), console);
   }
 
   private int readAsMember() {

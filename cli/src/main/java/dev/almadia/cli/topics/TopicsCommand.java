@@ -19,6 +19,7 @@ import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.ListTopicsResponse;
 import dev.almadia.v1.Partition;
+import dev.almadia.v1.RestoredTopic;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.UpdateTopicRequest;
 import java.util.ArrayList;
@@ -139,8 +140,11 @@ public final class TopicsCommand {
         names = "--restore-from",
         paramLabel = "SOURCE",
         description =
-            "Start with the uploaded records, partitions and settings of a topic, even a deleted one: NAME, NAME@TOPIC_ID or CLUSTER_ID/NAME")
+            "Start with the uploaded records, partitions and settings of a topic, even a deleted one: NAME, NAME@TOPIC_ID or CLUSTER_ID/NAME; CLUSTER_ID/@GROUP for one partition's folder. Exit code 7 if records may be lacking")
     private @Nullable String source;
+
+    @Option(names = "--history", paramLabel = "N", description = RestoredTopics.HISTORY_HELP)
+    private @Nullable Integer history;
 
     @Option(
         names = {"-r", "--replication-factor"},
@@ -163,7 +167,13 @@ public final class TopicsCommand {
     private boolean validateOnly;
 
     @Override
-    public Integer call() {
+    public Integer call() throws InterruptedException {
+      if (history != null) {
+        RestoredTopics.checkHistory(history);
+        if (source == null) {
+          throw CliException.usage("--history needs --restore-from");
+        }
+      }
       CreateTopicRequest request =
           CreateTopicRequest.newBuilder()
               .setTopic(
@@ -177,6 +187,7 @@ public final class TopicsCommand {
                       .setReplicationFactor(replicationFactor)
                       .setConfig(TopicConfigs.parse(config))
                       .putAllLabels(labels))
+              .setRestoreHistory(history == null ? 0 : history)
               .setValidateOnly(validateOnly)
               .build();
       try (AlmadiaClient client = global.connect()) {
@@ -194,23 +205,40 @@ public final class TopicsCommand {
       return ExitCode.OK;
     }
 
-    private int restore(Admin admin, CreateTopicRequest request) {
+    private int restore(Admin admin, CreateTopicRequest request) throws InterruptedException {
       if (request.getRestoreFrom().isEmpty()) {
         throw CliException.usage("--restore-from needs the name of a topic");
       }
-      CreateTopicResponse response;
-      try {
-        response = admin.restoreTopic(request);
-      } catch (IllegalStateException e) {
-        throw new CliException(
-            ExitCode.PRECONDITION, e.getMessage() + "; see 'almadia cluster upgrade'");
+      boolean isChosen = request.getRestoreHistory() > 1;
+      boolean mayPause = !validateOnly && RestoredTopics.isWatched(console);
+      if (isChosen || mayPause) {
+        RestoredTopic planned =
+            send(admin, request.toBuilder().setValidateOnly(true).build()).getRestored();
+        if (isChosen) {
+          RestoredTopics.checkUnderstood(planned.getHistory(), "--history");
+        }
+        if (mayPause) {
+          RestoredTopics.pauseForRetention(List.of(planned), console);
+        }
       }
-      output().one(response, RestoredTopics.table(List.of(response.getRestored())));
+      CreateTopicResponse response = send(admin, request);
+      RestoredTopic restored = response.getRestored();
+      output().one(response, RestoredTopics.table(List.of(restored)));
       console.say(
           validateOnly
               ? "valid; nothing was created"
               : "created; next: almadia consume " + topic + " --offset start --until-end");
-      return RestoredTopics.exitCode(List.of(response.getRestored()), console);
+      RestoredTopics.sayHistories(restored.getHistory(), restored.getHistoriesList(), console);
+      return RestoredTopics.finish(List.of(restored), !validateOnly, console);
+    }
+
+    private static CreateTopicResponse send(Admin admin, CreateTopicRequest request) {
+      try {
+        return admin.restoreTopic(request);
+      } catch (IllegalStateException e) {
+        throw new CliException(
+            ExitCode.PRECONDITION, e.getMessage() + "; see 'almadia cluster upgrade'");
+      }
     }
   }
 

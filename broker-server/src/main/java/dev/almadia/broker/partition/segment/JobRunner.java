@@ -3,16 +3,14 @@ package dev.almadia.broker.partition.segment;
 
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.segment.Job;
-import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.partition.log.Partition;
-import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
+import dev.almadia.broker.partition.tier.Pins;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.raft.shard.GroupView;
@@ -88,19 +86,11 @@ final class JobRunner {
   }
 
   private CompletableFuture<Ok> adopt(PartitionOfTopic placed) {
-    TopicTiering.Source source =
-        Objects.requireNonNull(
-            TopicTiering.sourceOf(placed.topic().config(), placed.partition().partition()));
     SegmentList list = partition.segments().list();
+    String begun = list.state().getRestore().getManifest();
     return work.onThread(
             work.bucket.call(
-                Lane.UPKEEP,
-                store ->
-                    Backups.manifest(
-                        store,
-                        new ObjectKeys(source.clusterId()),
-                        source.raftGroupId(),
-                        list.state().getRestore().getManifest())))
+                Lane.UPKEEP, store -> Pins.adopted(store, work.broker::image, placed, begun)))
         .thenCompose(
             manifest -> {
               if (partition.segments().list().version() != list.version()) {

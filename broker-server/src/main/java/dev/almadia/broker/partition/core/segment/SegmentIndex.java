@@ -56,6 +56,24 @@ public final class SegmentIndex {
     return new SegmentIndex(ByteBuffer.wrap(bytes));
   }
 
+  /** Whether its numbers agree with each other, and with its position in the file. */
+  boolean isConsistent(int indexPosition) {
+    long pages = ((long) keys + PAGE_ROWS - 1) / PAGE_ROWS;
+    if (blocks < 0
+        || keys < 0
+        || HEAD_BYTES + (long) blocks * BLOCK_BYTES + pages * PAGE_BYTES + FOOTER_BYTES
+            != bytes.capacity()) {
+      return false;
+    }
+    for (int block = 0; block < blocks; block++) {
+      if (position(block) >= position(block + 1)
+          || nextOffset(block) <= (block == 0 ? 0 : nextOffset(block - 1))) {
+        return false;
+      }
+    }
+    return position(0) == 0 && position(blocks) + (long) keys * ROW_BYTES == indexPosition;
+  }
+
   public int memoryBytes() {
     return bytes.capacity();
   }

@@ -58,6 +58,14 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
     return batches;
   }
 
+  /** Where a reader can go on if the block with an offset is damaged. */
+  public long blockEnd(long offset) {
+    int block = index.blockOf(offset);
+    return block < index.blocks
+        ? Math.min(index.nextOffset(block), segment.getEndOffset())
+        : segment.getEndOffset();
+  }
+
   private List<Batch> blocks(int from, int to) {
     List<Batch> batches = new ArrayList<>();
     if (from == to) {

@@ -95,6 +95,47 @@ class SegmentFormatTest {
     return offsets;
   }
 
+  private static Segment summaryOf(byte[] file) {
+    return SegmentSummary.read(
+            "1-0-0",
+            file.length,
+            (at, length) -> Arrays.copyOfRange(file, (int) at, (int) at + length))
+        .segment();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 150, 3000})
+  void aFileTellsWhatItsWriterHasListed(int batches) {
+    Made made = make(new Random(batches), 0, batches, 600);
+
+    Segment summary = summaryOf(made.file);
+
+    assertThat(summary.getFirstOffset()).isEqualTo(batches == 0 ? 0 : made.records.get(0).offset);
+    assertThat(summary.getRecords()).isGreaterThanOrEqualTo(made.records.size());
+    Segment.Builder listed = made.segment.toBuilder().clearKeys().clearRecords().setUploaded(true);
+    assertThat(summary.toBuilder().clearRecords().clearFirstOffset().build())
+        .isEqualTo((batches == 0 ? listed.clearHighestTimestampMs() : listed).build());
+  }
+
+  @Test
+  void aSummaryNeverVouchesForDamagedRecords() {
+    byte[] intact = make(new Random(1), 0, 12, 30).file;
+    int indexStart = intact.length - summaryOf(intact).getIndexBytes();
+
+    for (int at = 0; at < intact.length; at++) {
+      byte[] file = intact.clone();
+      file[at] ^= (byte) (1 << at % 8);
+      try {
+        Segment summary = summaryOf(file);
+        assertThat(summary.getEndOffset()).isEqualTo(summaryOf(intact).getEndOffset());
+        assertThat(at >= indexStart || summary.getCrc32C() != ByteSlice.of(file).crc32c()).isTrue();
+      } catch (StoreException e) {
+        assertThat(e.reason())
+            .isIn(StoreException.Reason.CORRUPT, StoreException.Reason.NEWER_VERSION);
+      }
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
   void everyOffsetTimeAndKeyIsFoundAsByAScan(int seed) {

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.tier;
+
+import dev.almadia.broker.core.Lineage;
+import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.internal.v1.Catalog;
+import dev.almadia.storage.objects.ObjectStore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One history of a cluster, as its catalogs show it.
+ *
+ * @param tip null if it has no catalog
+ * @param isOwn it is that of the cluster that asks, so its lineage is complete
+ * @param endedMs for one that has a note: when the other history began to write catalogs
+ */
+record History(@Nullable Tip<Catalog> tip, Lineage lineage, boolean isOwn, long endedMs) {
+
+  /**
+   * A cluster's histories by number; at least one. It blocks.
+   *
+   * @param ownLineage null unless that cluster itself asks. Its own history is then the first
+   */
+  static List<History> all(
+      ObjectStore store, ObjectKeys keys, @Nullable Supplier<Lineage> ownLineage) {
+    List<Document> catalogs = Documents.list(store, keys.catalogs());
+    List<History> all = new ArrayList<>();
+    List<Document> others = catalogs;
+    if (ownLineage != null) {
+      // The metadata has a catalog before the store does, so it is read after the listing.
+      Lineage own = ownLineage.get();
+      List<Tip<Catalog>> tips =
+          tipsOf(store, catalogs.stream().filter(one -> !one.isForeignTo(own)).toList());
+      all.add(new History(tips.isEmpty() ? null : tips.get(0), own, true, Long.MAX_VALUE));
+      tips.stream().skip(1).forEach(tip -> all.add(of(tip, catalogs)));
+      others = catalogs.stream().filter(one -> one.isForeignTo(own)).toList();
+    }
+    tipsOf(store, others).forEach(tip -> all.add(of(tip, catalogs)));
+    return all.isEmpty() ? List.of(new History(null, Lineage.EMPTY, false, Long.MAX_VALUE)) : all;
+  }
+
+  /** The last write is first. */
+  private static List<Tip<Catalog>> tipsOf(ObjectStore store, List<Document> catalogs) {
+    return Tip.<Catalog>of(
+            catalogs,
+            document -> {
+              Catalog catalog = Documents.read(store, document, Catalog.parser());
+              return catalog == null
+                  ? null
+                  : new Tip.Intact<>(document, catalog, new Lineage(catalog.getLineage()));
+            },
+            (older, newer) -> older.getTimeMs() <= newer.getTimeMs())
+        .stream()
+        .sorted(Comparator.comparingLong(tip -> -tip.head().writtenMs()))
+        .toList();
+  }
+
+  private static History of(Tip<Catalog> tip, List<Document> catalogs) {
+    Document head = tip.head();
+    Tip.Intact<Catalog> intact = tip.intact();
+    return new History(
+        tip,
+        (intact == null ? Lineage.EMPTY : intact.lineage())
+            .with(head.parsed().epoch(), head.parsed().position()),
+        false,
+        catalogs.stream()
+            .filter(one -> head.isNoted() && !one.isNoted() && one.writtenMs() > head.writtenMs())
+            .mapToLong(Document::writtenMs)
+            .min()
+            .orElse(Long.MAX_VALUE));
+  }
+
+  /** Its newest readable catalog; an empty one, without a time, if it has none. */
+  Catalog catalog() {
+    Tip.Intact<Catalog> intact = tip == null ? null : tip.intact();
+    return intact == null ? Catalog.getDefaultInstance() : intact.content();
+  }
+
+  long lastWriteMs() {
+    return tip == null ? 0 : tip.head().writtenMs();
+  }
+
+  private boolean isNoted() {
+    return tip != null && tip.head().isNoted();
+  }
+
+  /** Whether this history can have written a manifest. */
+  boolean mayHave(Document manifest, List<History> all) {
+    int epoch = manifest.parsed().catalogEpoch();
+    if (epoch == Lineage.NONE) {
+      return manifest.isNoted() ? isNoted() : manifest.writtenMs() < endedMs;
+    }
+    return lineage.indexOf(epoch) >= 0
+        || all.stream().noneMatch(other -> other.lineage.indexOf(epoch) >= 0);
+  }
+
+  /** Orders the manifests that it may have, the most likely first. */
+  Comparator<Document> preference() {
+    return Comparator.comparingInt(this::placeOf)
+        .thenComparing(manifest -> manifest.isNoted() == isNoted())
+        .thenComparingLong(Document::writtenMs)
+        .reversed();
+  }
+
+  /** A lineage that is read from a catalog lacks the epochs that began after it. */
+  private int placeOf(Document manifest) {
+    int epoch = manifest.parsed().catalogEpoch();
+    int place = lineage.indexOf(epoch);
+    return place >= 0 || isOwn || epoch == Lineage.NONE ? place : Integer.MAX_VALUE;
+  }
+}

@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.tier;
+
+import dev.almadia.broker.core.Lineage;
+import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.broker.partition.core.segment.Ownership;
+import dev.almadia.broker.partition.core.segment.RebuiltList;
+import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.SegmentSummary;
+import dev.almadia.broker.partition.core.segment.Stamp;
+import dev.almadia.broker.partition.core.segment.TieringRules;
+import dev.almadia.broker.partition.core.segment.TieringRules.Manifest;
+import dev.almadia.broker.partition.tier.SavedPartition.Origin;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.storage.objects.ObjectStore.Item;
+import dev.almadia.storage.objects.ObjectStoreException;
+import dev.almadia.v1.RestoreGap;
+import dev.almadia.v1.StoreHistory;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One look at a partition's folder for a restore. It lists each folder once. What is missing or
+ * damaged becomes a gap, so only a store that fails makes it throw. One thread; calls block.
+ */
+final class PartitionFolder {
+  private final ObjectStore store;
+  private final ObjectKeys keys;
+  private final long raftGroupId;
+  private final Map<String, Map<String, Item>> listings = new HashMap<>();
+  private final List<RestoreGap> gaps = new ArrayList<>();
+
+  PartitionFolder(ObjectStore store, ObjectKeys keys, long raftGroupId) {
+    this.store = store;
+    this.keys = keys;
+    this.raftGroupId = raftGroupId;
+  }
+
+  /** The ends of the histories among these manifests. */
+  List<Tip<SegmentList>> tipsOf(List<Document> manifests) {
+    return Tip.<SegmentList>of(
+        manifests,
+        document -> {
+          SegmentList list = Documents.readManifest(store, document);
+          return list == null ? null : new Tip.Intact<>(document, list, list.lineage());
+        },
+        Ownership::canFollow);
+  }
+
+  SavedPartition read(List<History> histories, int number) {
+    List<Document> manifests = Documents.list(store, keys.manifests(raftGroupId));
+    List<Tip<SegmentList>> all = tipsOf(manifests);
+    List<Optional<Tip<SegmentList>>> numbered = new ArrayList<>();
+    for (History history : histories) {
+      List<Document> possible =
+          manifests.stream().filter(one -> history.mayHave(one, histories)).toList();
+      numbered.add(
+          (possible.size() == manifests.size() ? all : tipsOf(possible))
+              .stream().min(Comparator.comparing(Tip::head, history.preference())));
+    }
+    Set<Document> taken =
+        numbered.stream().flatMap(Optional::stream).map(Tip::head).collect(Collectors.toSet());
+    all.stream()
+        .filter(tip -> !taken.contains(tip.head()))
+        .sorted(Comparator.comparingLong(tip -> -tip.head().writtenMs()))
+        .forEach(tip -> numbered.add(Optional.of(tip)));
+
+    Tip<SegmentList> tip = numbered.get(number <= numbered.size() ? number - 1 : 0).orElse(null);
+    Tip.Intact<SegmentList> intact = tip == null || tip.isHeadLost() ? null : tip.intact();
+    Manifest manifest =
+        intact == null
+            ? new Manifest(keys, raftGroupId, "", rebuild(tip, all))
+            : new Manifest(keys, raftGroupId, intact.document().key(), intact.content());
+    Origin origin =
+        intact == null && !manifest.list().state().equals(SegmentList.EMPTY.state())
+            ? Origin.REBUILT
+            : numbered.size() == 1 && isNewest(manifest, manifests) ? Origin.NEWEST : Origin.CHOSEN;
+    Set<String> lost = checkObjects(manifest.list());
+    if (manifest.list().compactedBefore() > TieringRules.restoredEnd(manifest.list())) {
+      doubt(0, "may lack keys, because compaction had used records that were not uploaded");
+    }
+    List<StoreHistory> found = new ArrayList<>();
+    for (Optional<Tip<SegmentList>> one : numbered) {
+      found.add(
+          StoreHistory.newBuilder()
+              .setNumber(found.size() + 1)
+              .setLastWriteMs(one.map(some -> some.head().writtenMs()).orElse(0L))
+              .build());
+    }
+    return new SavedPartition(manifest, origin, lost, gaps, found);
+  }
+
+  /** Version 0.3.0 does not see the second copy of a manifest. */
+  private static boolean isNewest(Manifest manifest, List<Document> all) {
+    if (all.isEmpty()) {
+      return true;
+    }
+    Document newest = all.get(all.size() - 1);
+    return newest.key().equals(manifest.key())
+        && newest.copies().stream().anyMatch(copy -> copy.name().equals(newest.name()));
+  }
+
+  private void doubt(long fromOffset, String message) {
+    gaps.add(SavedPartition.doubt(fromOffset, message));
+  }
+
+  private Map<String, Item> listing(String folder) {
+    return listings.computeIfAbsent(
+        folder,
+        unused -> {
+          Map<String, Item> items = new LinkedHashMap<>();
+          store.list(folder).forEach(item -> items.put(folder + item.name(), item));
+          return items;
+        });
+  }
+
+  /** Returns the names of the lost segments. Neighbours make one gap. */
+  private Set<String> checkObjects(SegmentList list) {
+    Set<String> lost = new HashSet<>();
+    List<Segment> run = new ArrayList<>();
+    for (Segment segment : list.uploadedPart().segments()) {
+      if (problemOf(segment).isEmpty()) {
+        endRun(run, list);
+      } else {
+        lost.add(segment.getName());
+        run.add(segment);
+      }
+    }
+    endRun(run, list);
+    return lost;
+  }
+
+  private void endRun(List<Segment> run, SegmentList list) {
+    if (!run.isEmpty()) {
+      Segment first = run.get(0);
+      gaps.add(
+          SavedPartition.gap(
+              Math.max(first.getFirstOffset(), list.state().getStartOffset()),
+              run.get(run.size() - 1).getEndOffset(),
+              problemOf(first)
+                  + (run.size() == 1 ? "" : " (first of " + run.size() + " lost objects)")
+                  + (first.hasKeys()
+                      ? "; older values of their keys are no longer superseded"
+                      : "")));
+      run.clear();
+    }
+  }
+
+  private String problemOf(Segment segment) {
+    String key = keys.objectOf(raftGroupId, segment);
+    Item item = listing(ObjectKeys.folderOf(key)).get(key);
+    if (item != null && item.bytes() == segment.getFileBytes()) {
+      return "";
+    }
+    return String.valueOf(
+        (item == null
+                ? ObjectStoreException.notFound(key)
+                : ObjectStoreException.damaged(
+                    key, "it has " + item.bytes() + " bytes, not " + segment.getFileBytes()))
+            .getMessage());
+  }
+
+  /**
+   * Takes the newest readable manifest of a tip, and adds the objects that follow it.
+   *
+   * @param tip null if the history has no manifest
+   */
+  private SegmentList rebuild(@Nullable Tip<SegmentList> tip, List<Tip<SegmentList>> all) {
+    Tip.Intact<SegmentList> older = tip == null ? null : tip.intact();
+    SegmentList base = older == null ? SegmentList.EMPTY : older.content();
+    List<SegmentList> others =
+        all.stream()
+            .filter(other -> tip == null || !other.head().equals(tip.head()))
+            .flatMap(other -> Optional.ofNullable(other.intact()).stream())
+            .map(Tip.Intact::content)
+            .toList();
+    List<String> damaged = new ArrayList<>();
+    List<RebuiltList.Found> objects =
+        objectsAfter(
+            base, tip == null ? Lineage.NONE : tip.head().parsed().epoch(), others, damaged);
+    RebuiltList rebuilt =
+        RebuiltList.of(
+            base,
+            tip == null ? "" : tip.head().name(),
+            objects.stream().filter(one -> one.summary().segment().getRecords() > 0).toList());
+    long end = TieringRules.restoredEnd(rebuilt.list());
+    if (base.compactedBefore() > 0 || objects.stream().anyMatch(one -> one.summary().hasKeys())) {
+      // Compaction leaves holes too, and no object says which tombstones have expired.
+      doubt(0, "is compacted and has lost its manifest, so it may lack keys, or have deleted ones");
+    } else {
+      for (RebuiltList.Hole hole : rebuilt.holes()) {
+        String why = tip == null ? "they were trimmed, or are lost" : "no readable object has them";
+        gaps.add(SavedPartition.gap(hole.fromOffset(), hole.toOffset(), why));
+      }
+    }
+    if (rebuilt.forkOffset() >= 0) {
+      doubt(
+          rebuilt.forkOffset(),
+          "may have records of another history from offset " + rebuilt.forkOffset() + " on");
+    }
+    String tail = "may lack offsets from " + end + " on: ";
+    if (!damaged.isEmpty()) {
+      doubt(end, tail + damaged.get(0) + " (unreadable objects: " + damaged.size() + ")");
+    }
+    if (tip != null) {
+      doubt(end, tail + "its newest manifest " + tip.head().key() + " cannot be read");
+    } else if (!all.isEmpty()) {
+      doubt(end, tail + "its folder has only manifests of another history");
+    }
+    return rebuilt.list();
+  }
+
+  /**
+   * Reads the summaries of the objects that may follow a list, empty ones included.
+   *
+   * @param epoch of the lost manifest
+   * @param damaged gets the problem of each that cannot be read
+   */
+  private List<RebuiltList.Found> objectsAfter(
+      SegmentList base, int epoch, List<SegmentList> others, List<String> damaged) {
+    Set<String> waiting =
+        namesOf(base.segments().subList(base.uploadedCount(), base.segments().size()));
+    Set<String> ofOthers = new HashSet<>();
+    others.forEach(other -> ofOthers.addAll(namesOf(other.segments())));
+    List<RebuiltList.Found> found = new ArrayList<>();
+    for (Map.Entry<String, Item> object : listing(keys.folder(raftGroupId)).entrySet()) {
+      Item item = object.getValue();
+      Stamp stamp = item.name().endsWith(ObjectKeys.SEGMENT) ? Stamp.of(item.name()) : null;
+      String name = item.name().replace(ObjectKeys.SEGMENT, "");
+      if (stamp == null || (stamp.version() < base.version() && !waiting.contains(name))) {
+        continue;
+      }
+      if (found.size() + base.uploadedCount() >= SegmentList.SEGMENTS_MAX) {
+        damaged.add("its folder has more objects than a partition can list");
+        break;
+      }
+      boolean isOfOther =
+          !waiting.contains(name)
+              && (stamp.epoch() == Lineage.NONE
+                  ? ofOthers.contains(name)
+                  : stamp.epoch() != epoch
+                      && others.stream()
+                          .anyMatch(one -> one.lineage().indexOf(stamp.epoch()) >= 0));
+      SegmentSummary summary = summaryOf(object.getKey(), name, item.bytes(), damaged);
+      if (summary != null) {
+        found.add(new RebuiltList.Found(summary, stamp, item.writtenMs(), isOfOther));
+      }
+    }
+    return found;
+  }
+
+  private static Set<String> namesOf(List<Segment> segments) {
+    return segments.stream().map(Segment::getName).collect(Collectors.toSet());
+  }
+
+  private @Nullable SegmentSummary summaryOf(
+      String key, String name, long bytes, List<String> damaged) {
+    try {
+      return SegmentSummary.read(
+          name, bytes, (position, length) -> store.get(key, position, length));
+    } catch (StoreException e) {
+      damaged.add("the object " + key + " cannot be read: " + e.getMessage());
+    } catch (ObjectStoreException e) {
+      if (e.reason() == ObjectStoreException.Reason.UNAVAILABLE) {
+        throw e;
+      }
+      damaged.add(String.valueOf(e.getMessage()));
+    }
+    return null;
+  }
+}

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.tier;
+
+import com.google.common.collect.Lists;
+import com.google.common.primitives.Longs;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.Lineage;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.internal.v1.Catalog;
+import dev.almadia.internal.v1.CatalogTopic;
+import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.StoreHistory;
+import dev.almadia.v1.Tiering;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the store has of one history of a cluster. All restores, and reads without a broker, begin
+ * here. Immutable; calls with a store block.
+ *
+ * <p>The histories of the catalogs have the first numbers. If a partition has forked on its own,
+ * further numbers choose among its other tips, and go by the first history in all else.
+ */
+public final class SavedCluster {
+  private static final int NAMED_MAX = 10;
+
+  /** Each folder that no catalog names costs a listing. */
+  private static final int UNNAMED_MAX = 100;
+
+  private final String field;
+  private final ObjectKeys keys;
+  private final List<History> histories;
+  private final int number;
+  private final History chosen;
+
+  private SavedCluster(String field, ObjectKeys keys, List<History> histories, int number) {
+    this.field = field;
+    this.keys = keys;
+    this.histories = histories;
+    this.number = number;
+    this.chosen = histories.get(number <= histories.size() ? number - 1 : 0);
+  }
+
+  /**
+   * Reads the catalogs.
+   *
+   * @param field of the request that names the source, for errors
+   * @param history its number; 0 means 1
+   * @param ownLineage null unless that cluster itself asks
+   */
+  public static SavedCluster read(
+      ObjectStore store,
+      String field,
+      String clusterId,
+      int history,
+      @Nullable Supplier<Lineage> ownLineage) {
+    if (history < 0) {
+      throw new BrokerException(
+          Errors.invalid("history", String.valueOf(history), "must be 1 or more"));
+    }
+    if (!ObjectKeys.isClusterId(clusterId)) {
+      throw unknown(store, field, clusterId);
+    }
+    ObjectKeys keys = new ObjectKeys(clusterId);
+    return new SavedCluster(
+        field, keys, History.all(store, keys, ownLineage), Math.max(1, history));
+  }
+
+  private static BrokerException unknown(ObjectStore store, String field, String clusterId) {
+    List<String> known = Backups.clusters(store);
+    return new BrokerException(
+        Errors.invalid(
+            field,
+            clusterId,
+            "the object store has no catalog of that cluster; it has "
+                + (known.isEmpty() ? "no cluster at all" : String.join(", ", known))));
+  }
+
+  public String clusterId() {
+    return keys.clusterId();
+  }
+
+  /** The number of the chosen history. */
+  public int history() {
+    return number;
+  }
+
+  /** The newest readable catalog. The refusal says what can be read without one. */
+  public Catalog catalog(ObjectStore store) {
+    if (chosen.catalog().getTimeMs() != 0) {
+      return chosen.catalog();
+    }
+    List<Long> folders = Backups.folders(store, keys);
+    if (folders.isEmpty() && chosen.tip() == null) {
+      throw unknown(store, field, clusterId());
+    }
+    throw new BrokerException(
+        BrokerError.of(
+            ErrorReason.ERROR_REASON_DATA_CORRUPTION,
+            "No catalog in "
+                + keys.catalogs()
+                + " can be read"
+                + (histories.size() > 1 ? " for history " + number + " of " + histories.size() : "")
+                + ", so the names of the topics are unknown; "
+                + (folders.isEmpty()
+                    ? "that cluster has no folders of partitions either"
+                    : "put one back, or " + byFolder(folders))));
+  }
+
+  private String byFolder(List<Long> folders) {
+    return "name a partition's folder in place of a topic, as in "
+        + clusterId()
+        + "/@"
+        + folders.get(0)
+        + " (folders: "
+        + folders.stream().limit(NAMED_MAX).map(String::valueOf).collect(Collectors.joining(", "))
+        + (folders.size() > NAMED_MAX ? " and more)" : ")");
+  }
+
+  /**
+   * Finds NAME, NAME@TOPIC_ID or @GROUP_ID. A name alone must be that of one topic, deleted or not.
+   */
+  public CatalogTopic topic(ObjectStore store, String name) {
+    if (name.startsWith("@")) {
+      return folder(store, name);
+    }
+    // A running cluster saves its first catalog some seconds after it has begun to use the store.
+    boolean isNew = chosen.isOwn() && chosen.tip() == null;
+    List<CatalogTopic> found = named(isNew ? chosen.catalog() : catalog(store), name);
+    if (found.isEmpty()) {
+      throw Backups.notSaved(name, whyAbsent(store, name));
+    }
+    if (found.size() > 1) {
+      throw new BrokerException(
+          Errors.invalid(
+              field,
+              name,
+              "several topics had that name; choose one of "
+                  + found.stream()
+                      .limit(NAMED_MAX)
+                      .map(SavedCluster::described)
+                      .collect(Collectors.joining(", "))));
+    }
+    return found.get(0);
+  }
+
+  private static List<CatalogTopic> named(Catalog catalog, String name) {
+    return catalog.getTopicsList().stream()
+        .filter(one -> name.equals(one.getTopic().getTopic()) || name.equals(fullName(one)))
+        .toList();
+  }
+
+  private static String fullName(CatalogTopic topic) {
+    return topic.getTopic().getTopic() + "@" + topic.getTopic().getTopicId();
+  }
+
+  private static String described(CatalogTopic topic) {
+    return fullName(topic)
+        + (topic.getDeletedMs() == 0
+            ? ""
+            : " (deleted " + Instant.ofEpochMilli(topic.getDeletedMs()) + ")");
+  }
+
+  private String whyAbsent(ObjectStore store, String name) {
+    for (int index = 0; index < histories.size(); index++) {
+      if (!named(histories.get(index).catalog(), name).isEmpty()) {
+        return "it is not in history " + number + "; choose history " + (index + 1);
+      }
+    }
+    List<String> problems = problems(store);
+    return problems.isEmpty()
+        ? "no catalog names it: check the name. A new topic is saved within a minute,"
+            + " and a deleted one stays for object-keep-deleted-ms"
+        : String.join("; ", problems);
+  }
+
+  /** A folder says nothing of its topic's settings, so retention must remove nothing. */
+  private CatalogTopic folder(ObjectStore store, String name) {
+    List<Long> folders = Backups.folders(store, keys);
+    Long raftGroupId = Longs.tryParse(name.substring(1));
+    if (raftGroupId == null || !folders.contains(raftGroupId)) {
+      throw folders.isEmpty() && chosen.tip() == null
+          ? unknown(store, field, clusterId())
+          : new BrokerException(
+              Errors.invalid(
+                  field,
+                  name,
+                  "that cluster has no such folder"
+                      + (folders.isEmpty() ? "" : "; " + byFolder(folders))));
+    }
+    CatalogTopic.Builder topic = CatalogTopic.newBuilder().addGroupIds(raftGroupId);
+    topic
+        .getTopicBuilder()
+        .setTopic(name)
+        .setPartitions(1)
+        .getConfigBuilder()
+        .setTiering(Tiering.TIERING_ON)
+        .setRetentionTimeMs(TopicConfigs.UNLIMITED);
+    return topic.build();
+  }
+
+  /** What the catalog may lack, each as a sentence. */
+  public List<String> problems(ObjectStore store) {
+    List<String> problems = new ArrayList<>();
+    Tip<Catalog> tip = chosen.tip();
+    if (tip != null && tip.isHeadLost()) {
+      problems.add(
+          "the newest catalog "
+              + tip.head().key()
+              + " cannot be read, so topics, partitions, settings and offsets may be lacking that are newer than "
+              + Instant.ofEpochMilli(chosen.catalog().getTimeMs()));
+    }
+    List<Long> unnamed = newerFolders(store);
+    if (!unnamed.isEmpty()) {
+      problems.add("some partitions are newer than the catalog; " + byFolder(unnamed));
+    }
+    return problems;
+  }
+
+  /** The same for one topic, which a lost catalog may have given more partitions. */
+  public List<String> problems(ObjectStore store, CatalogTopic topic) {
+    Tip<Catalog> tip = chosen.tip();
+    boolean isInCatalog = topic.getTopic().getTopicId() != 0;
+    return isInCatalog && tip != null && tip.isHeadLost() && !newerFolders(store).isEmpty()
+        ? problems(store)
+        : List.of();
+  }
+
+  /** The folders that no catalog names. Those of deleted topics are older than the catalog. */
+  private List<Long> newerFolders(ObjectStore store) {
+    Set<Long> named =
+        histories.stream()
+            .flatMap(history -> history.catalog().getTopicsList().stream())
+            .flatMap(topic -> topic.getGroupIdsList().stream())
+            .collect(Collectors.toSet());
+    Tip<Catalog> tip = chosen.tip();
+    Tip.Intact<Catalog> intact = tip == null ? null : tip.intact();
+    long savedMs = intact == null ? 0 : intact.document().writtenMs();
+    return Lists.reverse(Backups.folders(store, keys)).stream()
+        .filter(id -> !named.contains(id))
+        .limit(UNNAMED_MAX)
+        .filter(
+            id -> store.list(keys.folder(id)).stream().anyMatch(one -> one.writtenMs() >= savedMs))
+        .sorted()
+        .toList();
+  }
+
+  /** Chooses a partition's manifest or rebuilds its list, and checks the sizes of its objects. */
+  public SavedPartition partition(ObjectStore store, long raftGroupId) {
+    return new PartitionFolder(store, keys, raftGroupId).read(histories, number);
+  }
+
+  /** The same for a partition of a catalog's topic. */
+  public SavedPartition partition(ObjectStore store, CatalogTopic topic, int partition) {
+    SavedPartition saved = partition(store, topic.getGroupIds(partition));
+    TopicTiering.Source source = TopicTiering.sourceOf(topic.getTopic().getConfig(), partition);
+    return source == null || !saved.manifest().key().isEmpty()
+        ? saved
+        : saved.withDoubt(
+            "may lack records: it was itself restored and has no manifest, so read "
+                + Pins.clusterOf(source.clusterId())
+                + "/@"
+                + source.raftGroupId()
+                + " too");
+  }
+
+  /** Joins the histories that partitions or topics have found with those of the catalogs. */
+  public List<StoreHistory> histories(Stream<List<StoreHistory>> found) {
+    Map<Integer, Long> writes = new TreeMap<>();
+    for (int index = 0; index < histories.size(); index++) {
+      writes.put(index + 1, histories.get(index).lastWriteMs());
+    }
+    found
+        .flatMap(List::stream)
+        .forEach(one -> writes.merge(one.getNumber(), one.getLastWriteMs(), Math::max));
+    return writes.entrySet().stream()
+        .map(
+            one ->
+                StoreHistory.newBuilder()
+                    .setNumber(one.getKey())
+                    .setLastWriteMs(one.getValue())
+                    .build())
+        .toList();
+  }
+
+  /** Refuses a number beyond the histories that were found. */
+  public void checkHistory(List<StoreHistory> found) {
+    if (number > found.size()) {
+      throw new BrokerException(
+          Errors.invalid(
+              "history",
+              String.valueOf(number),
+              "the object store has only "
+                  + (found.size() == 1 ? "one history" : found.size() + " histories")
+                  + " of it"));
+    }
+  }
+}
