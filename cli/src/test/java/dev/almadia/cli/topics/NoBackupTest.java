@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.server.Broker;
 import dev.almadia.cli.testing.Cli;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,10 @@ class NoBackupTest {
   @Test
   void theDefaultStoreSaysThatItIsNoBackupOnceATopicUsesIt(@TempDir Path data) throws Exception {
     String anyPort = "127.0.0.1:0";
+    String internal;
+    try (var free = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+      internal = "127.0.0.1:" + free.getLocalPort();
+    }
     broker =
         Broker.start(
             ConfigLoader.load(
@@ -36,7 +42,9 @@ class NoBackupTest {
                     "listen",
                     anyPort,
                     "internal-listen",
-                    anyPort,
+                    internal,
+                    "initial-brokers",
+                    "1=" + internal,
                     "http-listen",
                     anyPort,
                     "kafka-listen",
