@@ -8,14 +8,14 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.TopicTiering.Source;
-import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
-import dev.almadia.broker.partition.core.segment.TieringRules.Manifest;
 import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.ReplacedPartitions;
+import dev.almadia.broker.partition.tier.SavedCluster;
+import dev.almadia.broker.partition.tier.SavedPartition;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.core.Route;
@@ -61,7 +61,7 @@ final class PartitionRestore {
   private final Bucket bucket;
 
   /** What the store has of the lost partition. */
-  private record Backup(Source source, Manifest manifest) {}
+  private record Backup(Source source, SavedPartition saved) {}
 
   PartitionRestore(ControlParts parts, ReplicaReports reports, GroupRewinder groups) {
     this.parts = parts;
@@ -167,13 +167,22 @@ final class PartitionRestore {
               new Source(image.clusterId(), raftGroupId),
               TopicTiering.sourceOf(lost.topic().config(), request.getPartition()));
       return new Backup(
-          source,
-          Backups.manifest(store, new ObjectKeys(source.clusterId()), source.raftGroupId(), ""));
+          source, savedCluster(store, source.clusterId()).partition(store, source.raftGroupId()));
+    }
+
+    /** The history that the new Raft group will adopt from. */
+    private SavedCluster savedCluster(ObjectStore store, String clusterId) {
+      return SavedCluster.read(
+          store,
+          "topic",
+          clusterId,
+          1,
+          clusterId.equals(image.clusterId()) ? () -> context.image().catalogs() : null);
     }
 
     private CompletableFuture<Void> plan(Backup backup) {
       Source source = backup.source();
-      SegmentList list = backup.manifest().list();
+      SegmentList list = backup.saved().manifest().list();
       long knownTerm =
           Math.max(list.state().getTerm(), parts.router().leaderOf(raftGroupId).term());
       command
@@ -190,7 +199,7 @@ final class PartitionRestore {
           .thenAccept(
               plan -> {
                 RestoredTopic.Builder report = plan.report().toBuilder();
-                if (backup.manifest().key().isEmpty() && report.getBytes() == 0) {
+                if (backup.saved().manifest().key().isEmpty() && report.getBytes() == 0) {
                   throw Backups.notSaved(request.getTopic() + "/" + request.getPartition());
                 }
                 if (report.getIncompletePartitionsCount() > 0) {
@@ -198,6 +207,12 @@ final class PartitionRestore {
                       .clearIncompletePartitions()
                       .addIncompletePartitions(request.getPartition());
                 }
+                if (report.getRebuiltPartitionsCount() > 0) {
+                  report.clearRebuiltPartitions().addRebuiltPartitions(request.getPartition());
+                }
+                report
+                    .getGapsBuilderList()
+                    .forEach(gap -> gap.setPartition(request.getPartition()));
                 response.setRestored(report);
               });
     }
@@ -207,7 +222,8 @@ final class PartitionRestore {
           image.queueGroups().isEmpty()
               ? CompletableFuture.completedFuture(Catalog.getDefaultInstance())
               : bucket
-                  .call(Lane.UPKEEP, store -> Backups.newestCatalog(store, bucket.keys()))
+                  .call(
+                      Lane.UPKEEP, store -> savedCluster(store, image.clusterId()).newestCatalog())
                   .exceptionallyCompose(TopicRestores::refusal);
       return saved.thenAccept(
           catalog ->

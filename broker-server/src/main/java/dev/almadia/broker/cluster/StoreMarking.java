@@ -125,7 +125,7 @@ final class StoreMarking {
                 ErrorReason.ERROR_REASON_OBJECT_STORE_UNAVAILABLE,
                 "Broker "
                     + brokerId
-                    + " is down; all brokers must check the object store before its first use",
+                    + " is down; all brokers must check the object store before it is marked as this cluster's",
                 "broker_id",
                 brokerId));
   }

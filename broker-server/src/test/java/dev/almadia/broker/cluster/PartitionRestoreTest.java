@@ -16,6 +16,7 @@ import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
+import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.internal.v1.Catalog;
 import dev.almadia.v1.ClusterServiceGrpc;
@@ -227,7 +228,9 @@ class PartitionRestoreTest {
                     .call(
                         Lane.UPKEEP,
                         store -> {
-                          Catalog catalog = Backups.newestCatalog(store, keys);
+                          Catalog catalog =
+                              SavedCluster.read(store, "topic", keys.clusterId(), 1, null)
+                                  .catalog(store);
                           return catalog.getTopics(0).getGroupIds(0) == raftGroupId
                               && catalog.getQueueGroupsCount() == 1
                               && catalog.getQueueGroups(0).getQueues(0).getStarts(0).getOffset()

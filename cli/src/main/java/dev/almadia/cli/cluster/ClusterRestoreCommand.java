@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "restore",
     description = {
-      "Create another cluster's topics, access rules and consumer offsets from the object store, with all uploaded records.",
+      "Create another cluster's topics, access rules, consumer offsets and queue groups from the object store, with all uploaded records.",
       "It can be repeated, and then adds what is missing. Exit code 7 if something may be lacking."
     },
     footer = {

@@ -87,7 +87,7 @@ final class PartitionFolder {
             ? Origin.REBUILT
             : numbered.size() == 1 && isNewest(manifest, manifests) ? Origin.NEWEST : Origin.CHOSEN;
     Set<String> lost = checkObjects(manifest.list());
-    if (manifest.list().compactedBefore() > TieringRules.restoredEnd(manifest.list())) {
+    if (manifest.list().mayRestoreWithoutKeys()) {
       doubt(0, "may lack keys, because compaction had used records that were not uploaded");
     }
     List<StoreHistory> found = new ArrayList<>();

@@ -98,10 +98,15 @@ public final class SavedCluster {
     return number;
   }
 
+  /** The chosen history's newest readable catalog as it was written; empty if it has none. */
+  public Catalog newestCatalog() {
+    return chosen.catalog();
+  }
+
   /** The newest readable catalog. The refusal says what can be read without one. */
   public Catalog catalog(ObjectStore store) {
     if (chosen.catalog().getTimeMs() != 0) {
-      return chosen.catalog();
+      return ReplacedPartitions.resolve(store, keys, chosen.catalog());
     }
     List<Long> folders = Backups.folders(store, keys);
     if (folders.isEmpty() && chosen.tip() == null) {
