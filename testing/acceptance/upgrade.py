@@ -22,7 +22,10 @@ NEEDS_LEVEL: dict[int, tuple[str, dict[str, object]]] = {
     1: ("TransactionService/BeginTransaction", {}),
     2: ("TopicService/CreateTopic",
         {"topic": {"topic": "large", "partitions": 1, "config": {"maxBatchBytes": 10 << 20}}, "validateOnly": True}),
+    3: ("ClusterService/RestorePartition", {"topic": "absent", "validateOnly": True}),
 }
+# No partition is lost here, so that call can only get past the check of the level.
+REFUSALS_AT_LEVEL = {"ClusterService/RestorePartition": "TOPIC_NOT_FOUND"}
 TRANSACTIONS_LEVEL = 1
 QUEUES_LEVEL = 2
 # The longest that brokers allow by default.
@@ -129,7 +132,8 @@ def finish(cluster: Cluster, release: Release) -> bool:
     new_calls = [NEEDS_LEVEL[level + 1] for level in range(release.feature_level, status["availableLevel"])]
 
     def refusals() -> set[str]:
-        return {JsonApi(cluster, broker).refusal(method, **fields) for broker in cluster.ids for method, fields in new_calls}
+        found = {(method, JsonApi(cluster, broker).refusal(method, **fields)) for broker in cluster.ids for method, fields in new_calls}
+        return {"" if reason == REFUSALS_AT_LEVEL.get(method) else reason for method, reason in found}
 
     demand((before := refusals()) <= {"FEATURE_NOT_ENABLED"}, f"new features before the end of the upgrade: {before}")
     cluster.cli("cluster", "upgrade", "finish", "--yes")
