@@ -8,7 +8,7 @@ import dev.almadia.broker.cluster.core.health.BrokerReading;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.RestoreAdvice;
+import dev.almadia.broker.metadata.core.topics.RestoreAdvice;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.routing.core.Router;

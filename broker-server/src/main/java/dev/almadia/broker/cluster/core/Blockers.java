@@ -6,7 +6,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage.Move;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.RestoreAdvice;
+import dev.almadia.broker.metadata.core.topics.RestoreAdvice;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.v1.Blocker;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ package dev.almadia.broker.cluster.core;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.RestoreAdvice;
+import dev.almadia.broker.metadata.core.topics.RestoreAdvice;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.core.config.GroupConfig;

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.v1.Tiering;
 import java.util.HashSet;
 import java.util.List;
 
@@ -24,12 +25,11 @@ public final class TargetRules {
           ClusterErrors.quorumAtRisk(
               "The last replica of "
                   + placed.resource()
-                  + " cannot be removed; "
-                  + RestoreAdvice.of(
-                      image,
-                      placed.topic(),
-                      String.valueOf(placed.partition().partition()),
-                      "delete the topic"),
+                  + " cannot be removed"
+                  // The deletion of a tiered topic takes its backup along.
+                  + (placed.topic().config().getTiering() == Tiering.TIERING_UNSPECIFIED
+                      ? "; delete the topic"
+                      : ""),
               placed.resource(),
               1));
     }

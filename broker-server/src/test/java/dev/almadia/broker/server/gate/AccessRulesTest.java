@@ -98,6 +98,7 @@ class AccessRulesTest {
         .containsExactlyInAnyOrder(
             "DeadLetters",
             "QueueAdmin",
+            "QueueServices",
             "Caller",
             "DamageAdvice",
             "ForwardedCallers",

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.metadata.core;
+package dev.almadia.broker.metadata.core.topics;
 
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.topics.TopicTiering;
 
 /**
  * The advice about lost replicas of a topic that has had tiering. It never says to delete the
