@@ -1,4 +1,5 @@
 from almadia.v1 import monitoring_pb2 as _monitoring_pb2
+from almadia.v1 import topic_service_pb2 as _topic_service_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
@@ -424,6 +425,30 @@ class ReplicaMove(_message.Message):
     partition: int
     topic: str
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., broker_ids: _Optional[_Iterable[int]] = ..., from_broker_ids: _Optional[_Iterable[int]] = ..., bytes: _Optional[int] = ...) -> None: ...
+
+class RestorePartitionRequest(_message.Message):
+    __slots__ = ["partition", "topic", "validate_only"]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    partition: int
+    topic: str
+    validate_only: bool
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., validate_only: bool = ...) -> None: ...
+
+class RestorePartitionResponse(_message.Message):
+    __slots__ = ["broker_ids", "end_offset", "queue_groups", "restored", "rewound_groups"]
+    BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
+    END_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    QUEUE_GROUPS_FIELD_NUMBER: _ClassVar[int]
+    RESTORED_FIELD_NUMBER: _ClassVar[int]
+    REWOUND_GROUPS_FIELD_NUMBER: _ClassVar[int]
+    broker_ids: _containers.RepeatedScalarFieldContainer[int]
+    end_offset: int
+    queue_groups: int
+    restored: _topic_service_pb2.RestoredTopic
+    rewound_groups: int
+    def __init__(self, restored: _Optional[_Union[_topic_service_pb2.RestoredTopic, _Mapping]] = ..., end_offset: _Optional[int] = ..., broker_ids: _Optional[_Iterable[int]] = ..., rewound_groups: _Optional[int] = ..., queue_groups: _Optional[int] = ...) -> None: ...
 
 class ServerLimits(_message.Message):
     __slots__ = ["max_batch_bytes", "max_calls_per_connection", "max_message_bytes", "max_partitions", "max_record_bytes"]

@@ -91,6 +91,11 @@ class ClusterServiceStub(object):
                 request_serializer=almadia_dot_v1_dot_cluster__service__pb2.UnsafeRecoverRequest.SerializeToString,
                 response_deserializer=almadia_dot_v1_dot_cluster__service__pb2.UnsafeRecoverResponse.FromString,
                 )
+        self.RestorePartition = channel.unary_unary(
+                '/almadia.v1.ClusterService/RestorePartition',
+                request_serializer=almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionResponse.FromString,
+                )
         self.GetOperation = channel.unary_unary(
                 '/almadia.v1.ClusterService/GetOperation',
                 request_serializer=almadia_dot_v1_dot_cluster__service__pb2.GetOperationRequest.SerializeToString,
@@ -278,6 +283,19 @@ class ClusterServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def RestorePartition(self, request, context):
+        """Restores one partition from the object store, after all its replicas are lost for good. The
+        topic and its other partitions stay. Records that were not uploaded are lost, and their offsets
+        are given out again. Fails with QUORUM_AT_RISK while a replica may have data: a disk counts as
+        lost once UnsafeRecover has given it up, or its broker has returned with another one. Needs the
+        feature "partition-restores".
+
+        Access: CLUSTER_ADMINISTER
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def GetOperation(self, request, context):
         """Describes an operation; can wait until it is done.
 
@@ -441,6 +459,11 @@ def add_ClusterServiceServicer_to_server(servicer, server):
                     servicer.UnsafeRecover,
                     request_deserializer=almadia_dot_v1_dot_cluster__service__pb2.UnsafeRecoverRequest.FromString,
                     response_serializer=almadia_dot_v1_dot_cluster__service__pb2.UnsafeRecoverResponse.SerializeToString,
+            ),
+            'RestorePartition': grpc.unary_unary_rpc_method_handler(
+                    servicer.RestorePartition,
+                    request_deserializer=almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionResponse.SerializeToString,
             ),
             'GetOperation': grpc.unary_unary_rpc_method_handler(
                     servicer.GetOperation,
@@ -750,6 +773,23 @@ class ClusterService(object):
         return grpc.experimental.unary_unary(request, target, '/almadia.v1.ClusterService/UnsafeRecover',
             almadia_dot_v1_dot_cluster__service__pb2.UnsafeRecoverRequest.SerializeToString,
             almadia_dot_v1_dot_cluster__service__pb2.UnsafeRecoverResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def RestorePartition(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.ClusterService/RestorePartition',
+            almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionRequest.SerializeToString,
+            almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -48,16 +48,18 @@ class CompactPartitionResponse(_message.Message):
     def __init__(self, compacted_before: _Optional[int] = ..., high_watermark: _Optional[int] = ..., removed_records: _Optional[int] = ..., removed_bytes: _Optional[int] = ...) -> None: ...
 
 class CreateTopicRequest(_message.Message):
-    __slots__ = ["assignments", "restore_from", "topic", "validate_only"]
+    __slots__ = ["assignments", "restore_from", "restore_history", "topic", "validate_only"]
     ASSIGNMENTS_FIELD_NUMBER: _ClassVar[int]
     RESTORE_FROM_FIELD_NUMBER: _ClassVar[int]
+    RESTORE_HISTORY_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
     assignments: _containers.RepeatedCompositeFieldContainer[ReplicaAssignment]
     restore_from: str
+    restore_history: int
     topic: Topic
     validate_only: bool
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., validate_only: bool = ..., assignments: _Optional[_Iterable[_Union[ReplicaAssignment, _Mapping]]] = ..., restore_from: _Optional[str] = ...) -> None: ...
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., validate_only: bool = ..., assignments: _Optional[_Iterable[_Union[ReplicaAssignment, _Mapping]]] = ..., restore_from: _Optional[str] = ..., restore_history: _Optional[int] = ...) -> None: ...
 
 class CreateTopicResponse(_message.Message):
     __slots__ = ["restored", "topic"]
@@ -80,6 +82,20 @@ class DeleteTopicRequest(_message.Message):
 class DeleteTopicResponse(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...
+
+class DiscardOtherHistoriesRequest(_message.Message):
+    __slots__ = ["cluster_id"]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
+    def __init__(self, cluster_id: _Optional[str] = ...) -> None: ...
+
+class DiscardOtherHistoriesResponse(_message.Message):
+    __slots__ = ["discarded", "kept"]
+    DISCARDED_FIELD_NUMBER: _ClassVar[int]
+    KEPT_FIELD_NUMBER: _ClassVar[int]
+    discarded: int
+    kept: int
+    def __init__(self, discarded: _Optional[int] = ..., kept: _Optional[int] = ...) -> None: ...
 
 class GetPartitionRequest(_message.Message):
     __slots__ = ["partition", "topic"]
@@ -164,11 +180,25 @@ class ListTopicsResponse(_message.Message):
     total_topics: int
     def __init__(self, topics: _Optional[_Iterable[_Union[Topic, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., stats: _Optional[_Mapping[str, TopicStats]] = ..., total_topics: _Optional[int] = ..., total_partitions: _Optional[int] = ..., total_stats: _Optional[_Union[TopicStats, _Mapping]] = ...) -> None: ...
 
+class MarkObjectStoreRequest(_message.Message):
+    __slots__ = ["validate_only"]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    validate_only: bool
+    def __init__(self, validate_only: bool = ...) -> None: ...
+
+class MarkObjectStoreResponse(_message.Message):
+    __slots__ = ["was_marked"]
+    WAS_MARKED_FIELD_NUMBER: _ClassVar[int]
+    was_marked: bool
+    def __init__(self, was_marked: bool = ...) -> None: ...
+
 class Partition(_message.Message):
-    __slots__ = ["commit_index", "compacted_before", "compaction_late_ms", "group_id", "high_watermark", "leader_broker_id", "leaving_broker_ids", "log_bytes", "log_end_offset", "log_start_offset", "partition", "replicas", "segment_bytes", "segments", "target_broker_ids", "term", "topic", "upload_late_ms", "uploaded_bytes", "uploaded_local_bytes"]
+    __slots__ = ["backup_age_ms", "commit_index", "compacted_before", "compaction_late_ms", "copy_bytes", "group_id", "high_watermark", "leader_broker_id", "leaving_broker_ids", "log_bytes", "log_end_offset", "log_start_offset", "partition", "replicas", "segment_bytes", "segments", "target_broker_ids", "term", "topic", "upload_late_ms", "uploaded_bytes", "uploaded_local_bytes"]
+    BACKUP_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     COMMIT_INDEX_FIELD_NUMBER: _ClassVar[int]
     COMPACTED_BEFORE_FIELD_NUMBER: _ClassVar[int]
     COMPACTION_LATE_MS_FIELD_NUMBER: _ClassVar[int]
+    COPY_BYTES_FIELD_NUMBER: _ClassVar[int]
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     HIGH_WATERMARK_FIELD_NUMBER: _ClassVar[int]
     LEADER_BROKER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -186,9 +216,11 @@ class Partition(_message.Message):
     UPLOADED_BYTES_FIELD_NUMBER: _ClassVar[int]
     UPLOADED_LOCAL_BYTES_FIELD_NUMBER: _ClassVar[int]
     UPLOAD_LATE_MS_FIELD_NUMBER: _ClassVar[int]
+    backup_age_ms: int
     commit_index: int
     compacted_before: int
     compaction_late_ms: int
+    copy_bytes: int
     group_id: int
     high_watermark: int
     leader_broker_id: int
@@ -206,7 +238,7 @@ class Partition(_message.Message):
     upload_late_ms: int
     uploaded_bytes: int
     uploaded_local_bytes: int
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., leader_broker_id: _Optional[int] = ..., term: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., commit_index: _Optional[int] = ..., replicas: _Optional[_Iterable[_Union[ReplicaState, _Mapping]]] = ..., group_id: _Optional[int] = ..., target_broker_ids: _Optional[_Iterable[int]] = ..., leaving_broker_ids: _Optional[_Iterable[int]] = ..., log_bytes: _Optional[int] = ..., segments: _Optional[int] = ..., segment_bytes: _Optional[int] = ..., compacted_before: _Optional[int] = ..., compaction_late_ms: _Optional[int] = ..., log_end_offset: _Optional[int] = ..., uploaded_bytes: _Optional[int] = ..., uploaded_local_bytes: _Optional[int] = ..., upload_late_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., leader_broker_id: _Optional[int] = ..., term: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., commit_index: _Optional[int] = ..., replicas: _Optional[_Iterable[_Union[ReplicaState, _Mapping]]] = ..., group_id: _Optional[int] = ..., target_broker_ids: _Optional[_Iterable[int]] = ..., leaving_broker_ids: _Optional[_Iterable[int]] = ..., log_bytes: _Optional[int] = ..., segments: _Optional[int] = ..., segment_bytes: _Optional[int] = ..., compacted_before: _Optional[int] = ..., compaction_late_ms: _Optional[int] = ..., log_end_offset: _Optional[int] = ..., uploaded_bytes: _Optional[int] = ..., uploaded_local_bytes: _Optional[int] = ..., upload_late_ms: _Optional[int] = ..., backup_age_ms: _Optional[int] = ..., copy_bytes: _Optional[int] = ...) -> None: ...
 
 class PartitionImpact(_message.Message):
     __slots__ = ["bytes", "log_start_offset", "partition", "records"]
@@ -219,6 +251,20 @@ class PartitionImpact(_message.Message):
     partition: int
     records: int
     def __init__(self, partition: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., records: _Optional[int] = ..., bytes: _Optional[int] = ...) -> None: ...
+
+class PartitionSource(_message.Message):
+    __slots__ = ["cluster_id", "group_id", "partition", "restore_time_ms", "start_term"]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    GROUP_ID_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    RESTORE_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    START_TERM_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
+    group_id: int
+    partition: int
+    restore_time_ms: int
+    start_term: int
+    def __init__(self, partition: _Optional[int] = ..., cluster_id: _Optional[str] = ..., group_id: _Optional[int] = ..., restore_time_ms: _Optional[int] = ..., start_term: _Optional[int] = ...) -> None: ...
 
 class ReplicaAssignment(_message.Message):
     __slots__ = ["broker_ids"]
@@ -263,48 +309,92 @@ class ReplicaState(_message.Message):
     def __init__(self, broker_id: _Optional[int] = ..., role: _Optional[_Union[ReplicaRole, str]] = ..., last_index: _Optional[int] = ..., durable_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., high_watermark: _Optional[int] = ..., reachable: bool = ..., lag_entries: _Optional[int] = ..., problem: _Optional[str] = ..., missing_segments: _Optional[int] = ...) -> None: ...
 
 class RestoreClusterRequest(_message.Message):
-    __slots__ = ["cluster_id", "validate_only"]
+    __slots__ = ["cluster_id", "config", "history", "validate_only"]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    CONFIG_FIELD_NUMBER: _ClassVar[int]
+    HISTORY_FIELD_NUMBER: _ClassVar[int]
     VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
     cluster_id: str
+    config: TopicConfig
+    history: int
     validate_only: bool
-    def __init__(self, cluster_id: _Optional[str] = ..., validate_only: bool = ...) -> None: ...
+    def __init__(self, cluster_id: _Optional[str] = ..., validate_only: bool = ..., history: _Optional[int] = ..., config: _Optional[_Union[TopicConfig, _Mapping]] = ...) -> None: ...
 
 class RestoreClusterResponse(_message.Message):
-    __slots__ = ["catalog_time_ms", "groups", "security_was_enforced", "topics"]
+    __slots__ = ["catalog_time_ms", "groups", "histories", "history", "problems", "queue_groups", "security_was_enforced", "topics"]
     CATALOG_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     GROUPS_FIELD_NUMBER: _ClassVar[int]
+    HISTORIES_FIELD_NUMBER: _ClassVar[int]
+    HISTORY_FIELD_NUMBER: _ClassVar[int]
+    PROBLEMS_FIELD_NUMBER: _ClassVar[int]
+    QUEUE_GROUPS_FIELD_NUMBER: _ClassVar[int]
     SECURITY_WAS_ENFORCED_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     catalog_time_ms: int
     groups: int
+    histories: _containers.RepeatedCompositeFieldContainer[StoreHistory]
+    history: int
+    problems: _containers.RepeatedScalarFieldContainer[str]
+    queue_groups: int
     security_was_enforced: bool
     topics: _containers.RepeatedCompositeFieldContainer[RestoredTopic]
-    def __init__(self, catalog_time_ms: _Optional[int] = ..., topics: _Optional[_Iterable[_Union[RestoredTopic, _Mapping]]] = ..., groups: _Optional[int] = ..., security_was_enforced: bool = ...) -> None: ...
+    def __init__(self, catalog_time_ms: _Optional[int] = ..., topics: _Optional[_Iterable[_Union[RestoredTopic, _Mapping]]] = ..., groups: _Optional[int] = ..., security_was_enforced: bool = ..., queue_groups: _Optional[int] = ..., problems: _Optional[_Iterable[str]] = ..., history: _Optional[int] = ..., histories: _Optional[_Iterable[_Union[StoreHistory, _Mapping]]] = ...) -> None: ...
+
+class RestoreGap(_message.Message):
+    __slots__ = ["from_offset", "message", "partition", "to_offset"]
+    FROM_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    TO_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    from_offset: int
+    message: str
+    partition: int
+    to_offset: int
+    def __init__(self, partition: _Optional[int] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., message: _Optional[str] = ...) -> None: ...
 
 class RestoreSource(_message.Message):
-    __slots__ = ["cluster_id", "group_ids"]
+    __slots__ = ["cluster_id", "group_ids", "history", "manifests", "partitions"]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     GROUP_IDS_FIELD_NUMBER: _ClassVar[int]
+    HISTORY_FIELD_NUMBER: _ClassVar[int]
+    MANIFESTS_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     cluster_id: str
     group_ids: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, cluster_id: _Optional[str] = ..., group_ids: _Optional[_Iterable[int]] = ...) -> None: ...
+    history: int
+    manifests: _containers.RepeatedScalarFieldContainer[str]
+    partitions: _containers.RepeatedCompositeFieldContainer[PartitionSource]
+    def __init__(self, cluster_id: _Optional[str] = ..., group_ids: _Optional[_Iterable[int]] = ..., partitions: _Optional[_Iterable[_Union[PartitionSource, _Mapping]]] = ..., manifests: _Optional[_Iterable[str]] = ..., history: _Optional[int] = ...) -> None: ...
 
 class RestoredTopic(_message.Message):
-    __slots__ = ["bytes", "incomplete_partitions", "newest_append_ms", "partitions", "records", "topic"]
+    __slots__ = ["bytes", "expired_by", "expired_records", "gaps", "histories", "history", "incomplete_partitions", "newest_append_ms", "partitions", "problems", "rebuilt_partitions", "records", "topic"]
     BYTES_FIELD_NUMBER: _ClassVar[int]
+    EXPIRED_BY_FIELD_NUMBER: _ClassVar[int]
+    EXPIRED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    GAPS_FIELD_NUMBER: _ClassVar[int]
+    HISTORIES_FIELD_NUMBER: _ClassVar[int]
+    HISTORY_FIELD_NUMBER: _ClassVar[int]
     INCOMPLETE_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     NEWEST_APPEND_MS_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    PROBLEMS_FIELD_NUMBER: _ClassVar[int]
+    REBUILT_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     bytes: int
+    expired_by: _containers.RepeatedScalarFieldContainer[str]
+    expired_records: int
+    gaps: _containers.RepeatedCompositeFieldContainer[RestoreGap]
+    histories: _containers.RepeatedCompositeFieldContainer[StoreHistory]
+    history: int
     incomplete_partitions: _containers.RepeatedScalarFieldContainer[int]
     newest_append_ms: int
     partitions: int
+    problems: _containers.RepeatedScalarFieldContainer[str]
+    rebuilt_partitions: _containers.RepeatedScalarFieldContainer[int]
     records: int
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[int] = ..., records: _Optional[int] = ..., bytes: _Optional[int] = ..., newest_append_ms: _Optional[int] = ..., incomplete_partitions: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[int] = ..., records: _Optional[int] = ..., bytes: _Optional[int] = ..., newest_append_ms: _Optional[int] = ..., incomplete_partitions: _Optional[_Iterable[int]] = ..., gaps: _Optional[_Iterable[_Union[RestoreGap, _Mapping]]] = ..., problems: _Optional[_Iterable[str]] = ..., rebuilt_partitions: _Optional[_Iterable[int]] = ..., expired_records: _Optional[int] = ..., expired_by: _Optional[_Iterable[str]] = ..., history: _Optional[int] = ..., histories: _Optional[_Iterable[_Union[StoreHistory, _Mapping]]] = ...) -> None: ...
 
 class RetentionImpact(_message.Message):
     __slots__ = ["bytes", "partitions", "records", "unknown_partitions"]
@@ -317,6 +407,14 @@ class RetentionImpact(_message.Message):
     records: int
     unknown_partitions: _containers.RepeatedScalarFieldContainer[int]
     def __init__(self, records: _Optional[int] = ..., bytes: _Optional[int] = ..., partitions: _Optional[_Iterable[_Union[PartitionImpact, _Mapping]]] = ..., unknown_partitions: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class StoreHistory(_message.Message):
+    __slots__ = ["last_write_ms", "number"]
+    LAST_WRITE_MS_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    last_write_ms: int
+    number: int
+    def __init__(self, number: _Optional[int] = ..., last_write_ms: _Optional[int] = ...) -> None: ...
 
 class Topic(_message.Message):
     __slots__ = ["config", "create_time", "etag", "labels", "partitions", "replication_factor", "topic", "topic_id"]

@@ -25,6 +25,16 @@ class TopicServiceStub(object):
                 request_serializer=almadia_dot_v1_dot_topic__service__pb2.RestoreClusterRequest.SerializeToString,
                 response_deserializer=almadia_dot_v1_dot_topic__service__pb2.RestoreClusterResponse.FromString,
                 )
+        self.MarkObjectStore = channel.unary_unary(
+                '/almadia.v1.TopicService/MarkObjectStore',
+                request_serializer=almadia_dot_v1_dot_topic__service__pb2.MarkObjectStoreRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_topic__service__pb2.MarkObjectStoreResponse.FromString,
+                )
+        self.DiscardOtherHistories = channel.unary_unary(
+                '/almadia.v1.TopicService/DiscardOtherHistories',
+                request_serializer=almadia_dot_v1_dot_topic__service__pb2.DiscardOtherHistoriesRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_topic__service__pb2.DiscardOtherHistoriesResponse.FromString,
+                )
         self.GetTopic = channel.unary_unary(
                 '/almadia.v1.TopicService/GetTopic',
                 request_serializer=almadia_dot_v1_dot_topic__service__pb2.GetTopicRequest.SerializeToString,
@@ -90,6 +100,26 @@ class TopicServiceServicer(object):
         """Creates the topics, access rules and consumer offsets of another cluster from the object store,
         with all uploaded records. It can be repeated, and then adds what is missing. Needs the feature
         "object-store".
+
+        Access: CLUSTER_ADMINISTER
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def MarkObjectStore(self, request, context):
+        """Makes the brokers' object store this cluster's, after it has lost both copies of the marker.
+        The brokers then upload again what they still have. Needs the feature "object-store".
+
+        Access: CLUSTER_ADMINISTER
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def DiscardOtherHistories(self, request, context):
+        """Deletes the objects that another copy of this cluster's data directories has written, except
+        those that a restored topic still reads. It can be repeated. Needs the feature "object-store".
 
         Access: CLUSTER_ADMINISTER
         """
@@ -194,6 +224,16 @@ def add_TopicServiceServicer_to_server(servicer, server):
                     request_deserializer=almadia_dot_v1_dot_topic__service__pb2.RestoreClusterRequest.FromString,
                     response_serializer=almadia_dot_v1_dot_topic__service__pb2.RestoreClusterResponse.SerializeToString,
             ),
+            'MarkObjectStore': grpc.unary_unary_rpc_method_handler(
+                    servicer.MarkObjectStore,
+                    request_deserializer=almadia_dot_v1_dot_topic__service__pb2.MarkObjectStoreRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_topic__service__pb2.MarkObjectStoreResponse.SerializeToString,
+            ),
+            'DiscardOtherHistories': grpc.unary_unary_rpc_method_handler(
+                    servicer.DiscardOtherHistories,
+                    request_deserializer=almadia_dot_v1_dot_topic__service__pb2.DiscardOtherHistoriesRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_topic__service__pb2.DiscardOtherHistoriesResponse.SerializeToString,
+            ),
             'GetTopic': grpc.unary_unary_rpc_method_handler(
                     servicer.GetTopic,
                     request_deserializer=almadia_dot_v1_dot_topic__service__pb2.GetTopicRequest.FromString,
@@ -281,6 +321,40 @@ class TopicService(object):
         return grpc.experimental.unary_unary(request, target, '/almadia.v1.TopicService/RestoreCluster',
             almadia_dot_v1_dot_topic__service__pb2.RestoreClusterRequest.SerializeToString,
             almadia_dot_v1_dot_topic__service__pb2.RestoreClusterResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def MarkObjectStore(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.TopicService/MarkObjectStore',
+            almadia_dot_v1_dot_topic__service__pb2.MarkObjectStoreRequest.SerializeToString,
+            almadia_dot_v1_dot_topic__service__pb2.MarkObjectStoreResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DiscardOtherHistories(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.TopicService/DiscardOtherHistories',
+            almadia_dot_v1_dot_topic__service__pb2.DiscardOtherHistoriesRequest.SerializeToString,
+            almadia_dot_v1_dot_topic__service__pb2.DiscardOtherHistoriesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
