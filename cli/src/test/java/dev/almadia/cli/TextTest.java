@@ -87,7 +87,11 @@ class TextTest {
   @Test
   void everyHealthFindingIsExplained() throws Exception {
     List<String> codes = new ArrayList<>();
-    for (String text : ClassLiterals.textsOf("/dev/almadia/broker/cluster/HealthCheck.class")) {
+    List<String> texts =
+        new ArrayList<>(ClassLiterals.textsOf("/dev/almadia/broker/cluster/HealthCheck.class"));
+    texts.addAll(
+        ClassLiterals.textsOf("/dev/almadia/broker/cluster/core/health/BackupFindings.class"));
+    for (String text : texts) {
       if (text.matches("[A-Z]+(_[A-Z]+)+")) {
         codes.add(text);
       }

@@ -4,6 +4,7 @@ package dev.almadia.broker.cluster;
 import dev.almadia.broker.cluster.ReplicaReports.Reports;
 import dev.almadia.broker.cluster.core.Upgrades;
 import dev.almadia.broker.cluster.core.health.AdvisoryRules;
+import dev.almadia.broker.cluster.core.health.BackupFindings;
 import dev.almadia.broker.cluster.core.health.BrokerReading;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.cluster;
+package dev.almadia.broker.cluster.core.health;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Gathers what a check of the cluster's health says about the object store. One thread. */
-final class BackupFindings {
+public final class BackupFindings {
   private static final int NAMED_MAX = 20;
   private static final long LATE_MS_MAX = TimeUnit.MINUTES.toMillis(10);
   private static final String OTHER_HISTORY_HINT =
@@ -33,11 +33,11 @@ final class BackupFindings {
   private final Map<String, Integer> foreignObjects = new TreeMap<>();
   private int lostCount;
 
-  static boolean isLate(SegmentReport leader) {
+  public static boolean isLate(SegmentReport leader) {
     return leader.getUploadLateMs() > LATE_MS_MAX;
   }
 
-  void addLeader(PartitionOfTopic partition, SegmentReport report) {
+  public void addLeader(PartitionOfTopic partition, SegmentReport report) {
     String topic = partition.topic().name();
     if (report.getCopyBytes() > 0) {
       copyBytes.merge(topic, report.getCopyBytes(), Long::sum);
@@ -50,7 +50,7 @@ final class BackupFindings {
     }
   }
 
-  void addReplica(PartitionOfTopic partition, int broker, SegmentReport report) {
+  public void addReplica(PartitionOfTopic partition, int broker, SegmentReport report) {
     addFailure(broker, "topic '" + partition.topic().name() + "'", report.getStoreProblem());
     if (!report.getObjectProblem().isEmpty() && lostCount++ < NAMED_MAX) {
       findings.add(
@@ -71,7 +71,7 @@ final class BackupFindings {
     }
   }
 
-  void addCatalog(int broker, CatalogReport report) {
+  public void addCatalog(int broker, CatalogReport report) {
     addFailure(broker, "the catalog", report.getProblem());
     if (report.getBackupAgeMs() > LATE_MS_MAX) {
       findings.add(
@@ -96,7 +96,7 @@ final class BackupFindings {
   }
 
   /** Notes that the store lies in the data directory, if a topic uses it. */
-  void addStoreInData(MetadataImage image) {
+  public void addStoreInData(MetadataImage image) {
     if (image.topics().values().stream()
         .anyMatch(topic -> TopicTiering.wasEverOn(topic.config()))) {
       storeNotes.add(
@@ -109,7 +109,7 @@ final class BackupFindings {
     }
   }
 
-  List<Finding> storeNotes() {
+  public List<Finding> storeNotes() {
     return storeNotes;
   }
 
@@ -125,7 +125,7 @@ final class BackupFindings {
     }
   }
 
-  List<Finding> findings() {
+  public List<Finding> findings() {
     return Stream.concat(
             findings.stream(),
             foreignObjects.entrySet().stream()
@@ -146,7 +146,7 @@ final class BackupFindings {
   }
 
   /** A copy may take any time, and the cluster is healthy meanwhile. */
-  List<Finding> notes() {
+  public List<Finding> notes() {
     return Stream.concat(
             copyBytes.entrySet().stream()
                 .limit(NAMED_MAX)
