@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -184,7 +185,7 @@ final class CatalogShelf {
             .run(
                 Lane.SWEEPS,
                 store -> {
-                  int unused = deleteFolders(store, deleted);
+                  int unused = deleteFolders(store, deleted, bucket.references()::read);
                   old.forEach(catalog -> Documents.delete(store, catalog));
                 })
             .thenApply(
@@ -203,7 +204,9 @@ final class CatalogShelf {
                 bucket.call(
                     Lane.SWEEPS,
                     store -> {
-                      int kept = deleteFolders(store, found.foreignFolders());
+                      int kept =
+                          deleteFolders(
+                              store, found.foreignFolders(), bucket.references()::readNow);
                       for (Document catalog : found.foreign()) {
                         Documents.delete(store, catalog);
                         // The note may be newer than the listing.
@@ -217,11 +220,14 @@ final class CatalogShelf {
   }
 
   /** Returns how many folders stay, because a restored partition reads there. */
-  private int deleteFolders(ObjectStore store, List<Long> raftGroupIds) {
+  private int deleteFolders(
+      ObjectStore store,
+      List<Long> raftGroupIds,
+      Function<ObjectStore, References.Needed> references) {
     if (raftGroupIds.isEmpty()) {
       return 0;
     }
-    References.Needed needed = bucket.references().read(store);
+    References.Needed needed = references.apply(store);
     List<String> unneeded =
         raftGroupIds.stream().map(keys::folder).filter(folder -> !needed.hasAnyIn(folder)).toList();
     unneeded.forEach(folder -> deleteAll(store, folder));

@@ -18,7 +18,7 @@ import dev.almadia.storage.objects.ObjectStore;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * Deletes the objects in one partition's folder that are provably its own and unneeded, in one term
@@ -142,11 +142,12 @@ final class ObjectSweep {
   /** Manifests go first, so that none names a deleted object. */
   private CompletableFuture<Boolean> delete(Plan plan) {
     String folder = folder();
-    return withReferences(
-            (store, needed) -> {
+    return afterBarrier(
+            store -> {
               if (hasForeignCatalog(store)) {
                 return Outcome.OTHER_HISTORY;
               }
+              References.Needed needed = bucket.references().read(store);
               if (needed.folders().contains(folder)) {
                 return Outcome.REFERENCED;
               }
@@ -185,16 +186,11 @@ final class ObjectSweep {
     return names.size() - keys.size();
   }
 
-  private <T> CompletableFuture<T> withReferences(
-      BiFunction<ObjectStore, References.Needed, T> request) {
+  private <T> CompletableFuture<T> afterBarrier(Function<ObjectStore, T> request) {
     return work.onThread(
         broker
             .metadataBarrier(broker.deadlineAfter(BARRIER_MS))
-            .thenCompose(
-                ok ->
-                    bucket.call(
-                        Lane.SWEEPS,
-                        store -> request.apply(store, bucket.references().read(store)))));
+            .thenCompose(ok -> bucket.call(Lane.SWEEPS, request)));
   }
 
   /** Deletes the objects of other histories, as an operator has decided. */
@@ -205,7 +201,8 @@ final class ObjectSweep {
             found ->
                 found.foreignCount() == 0
                     ? CompletableFuture.completedFuture(DiscardObjectsResponse.getDefaultInstance())
-                    : withReferences((store, needed) -> discard(store, needed, found)));
+                    : afterBarrier(
+                        store -> discard(store, bucket.references().readNow(store), found)));
   }
 
   private DiscardObjectsResponse discard(

@@ -3,10 +3,12 @@ package dev.almadia.broker.partition.tier;
 
 import com.google.common.collect.Lists;
 import dev.almadia.broker.config.ObjectStoreConfig;
+import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.TopicTiering.Source;
+import dev.almadia.broker.partition.core.segment.DocumentName;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.Catalog;
@@ -18,13 +20,16 @@ import dev.almadia.storage.objects.ObjectStore.Item;
 import io.grpc.Deadline;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * through other restores. Any thread; calls block.
  *
  * <p>A restored partition writes its first manifest when it has adopted all segments, and then only
- * loses references. So its oldest manifest has them all, and an old answer is safe.
+ * loses references. So an older manifest has all that a later one has, and an old answer is safe.
  */
 public final class References {
   /** The objects, and the whole folders, that must stay. */
@@ -53,8 +58,9 @@ public final class References {
 
   private final BrokerContext broker;
   private final long knownMs;
+  private final long keepMs;
 
-  /** The keys that each restored partition reads here. An empty set stays true. */
+  /** The keys that each restored partition reads here. */
   private final Map<Source, Known<Set<String>>> reads = new ConcurrentHashMap<>();
 
   private volatile @Nullable Known<List<Restored>> inCatalogs;
@@ -62,6 +68,7 @@ public final class References {
   References(BrokerContext broker, ObjectStoreConfig config) {
     this.broker = broker;
     this.knownMs = config.manifestMs();
+    this.keepMs = config.keepMs();
   }
 
   /** The last listing may have been of another store. */
@@ -69,8 +76,22 @@ public final class References {
     inCatalogs = null;
   }
 
-  /** Call it after a barrier of the metadata. */
+  /**
+   * What must stay in a sweep. A reference counts for {@code object-keep-ms} after its copy,
+   * because a restore or a reader may still use an older manifest. Call it after a barrier of the
+   * metadata.
+   */
   public Needed read(ObjectStore store) {
+    long oldMs = broker.agingMillis(keepMs) - keepMs;
+    return read(store, partition -> knownKeysOf(store, partition, oldMs));
+  }
+
+  /** What must stay when an operator discards objects: only what is read now. */
+  public Needed readNow(ObjectStore store) {
+    return read(store, partition -> keysOf(store, partition, Long.MAX_VALUE));
+  }
+
+  private Needed read(ObjectStore store, Function<Source, @Nullable Set<String>> keysOfRestored) {
     MetadataImage image = broker.image();
     ObjectKeys own = new ObjectKeys(image.clusterId());
     Set<Restored> all = new LinkedHashSet<>(inCatalogs(store));
@@ -85,43 +106,74 @@ public final class References {
     reads.keySet().retainAll(all.stream().map(Restored::partition).collect(Collectors.toSet()));
     Needed needed = new Needed(new HashSet<>(), new HashSet<>());
     for (Restored restored : all) {
-      Set<String> keys = knownKeysOf(store, restored.partition(), own);
-      if (keys == null) {
-        // It may yet adopt any manifest of its source.
+      Set<String> keys = keysOfRestored.apply(restored.partition());
+      if (keys == null) { // It may yet adopt any manifest of its source.
         Source source = restored.source();
         needed.folders().add(new ObjectKeys(source.clusterId()).folder(source.raftGroupId()));
-        keys = Objects.requireNonNullElse(keysOf(store, source, own), Set.of());
+        keys = Objects.requireNonNullElse(keysOf(store, source, Long.MIN_VALUE), Set.of());
       }
       needed.keys().addAll(keys);
     }
     return needed;
   }
 
-  private @Nullable Set<String> knownKeysOf(ObjectStore store, Source partition, ObjectKeys own) {
+  private @Nullable Set<String> knownKeysOf(ObjectStore store, Source partition, long oldMs) {
     Known<Set<String>> known = reads.get(partition);
-    if (known != null && (known.value().isEmpty() || !known.until().isExpired())) {
+    if (known != null && !known.until().isExpired()) {
       return known.value();
     }
-    Set<String> keys = keysOf(store, partition, own);
+    Set<String> keys = keysOf(store, partition, oldMs);
     if (keys != null) {
-      reads.put(partition, new Known<>(keys, broker.deadlineAfter(knownMs)));
+      reads.put(
+          partition, new Known<>(keys, broker.deadlineAfter(keys.isEmpty() ? keepMs : knownMs)));
     }
     return keys;
   }
 
-  /** Null if the partition has no intact manifest. */
-  private static @Nullable Set<String> keysOf(ObjectStore store, Source partition, ObjectKeys own) {
-    String folder = new ObjectKeys(partition.clusterId()).manifests(partition.raftGroupId());
-    for (Document manifest : Documents.list(store, folder)) {
-      SegmentListState list = Documents.readKnownFields(store, manifest, SegmentListState.parser());
+  /**
+   * The references of a folder's manifests, in each history from the newest one of a certain age
+   * on.
+   *
+   * @return null if none of them is intact and shows a restore. Another history may have used the
+   *     folder for another partition
+   */
+  private @Nullable Set<String> keysOf(ObjectStore store, Source partition, long oldMs) {
+    List<Document> all =
+        Documents.list(
+            store, new ObjectKeys(partition.clusterId()).manifests(partition.raftGroupId()));
+    List<Document> order =
+        Stream.concat(
+                Lists.reverse(all).stream().filter(one -> one.writtenMs() <= oldMs),
+                all.stream().filter(one -> one.writtenMs() > oldMs))
+            .toList();
+    String top = new ObjectKeys(broker.image().clusterId()).top();
+    Map<Document, Lineage> read = new LinkedHashMap<>();
+    Set<String> keys = new HashSet<>();
+    boolean isRestored = false;
+    for (Document manifest : order) {
+      SegmentListState list =
+          read.entrySet().stream()
+                  .anyMatch(one -> standsFor(one.getKey(), one.getValue(), manifest))
+              ? null
+              : Documents.readKnownFields(store, manifest, SegmentListState.parser());
       if (list != null) {
-        return list.getSegmentsList().stream()
+        read.put(manifest, new Lineage(list.getLineage()));
+        isRestored |= list.hasRestore();
+        list.getSegmentsList().stream()
             .map(Segment::getSource)
-            .filter(key -> key.startsWith(own.top()))
-            .collect(Collectors.toSet());
+            .filter(key -> key.startsWith(top))
+            .forEach(keys::add);
       }
     }
-    return null;
+    return isRestored || !keys.isEmpty() ? keys : null;
+  }
+
+  /** Whether a manifest that was read is of the same history as another. */
+  private static boolean standsFor(Document read, Lineage lineage, Document other) {
+    DocumentName name = other.parsed();
+    return name.hasEpoch()
+        ? name.isIn(lineage) || name.epoch() == read.parsed().epoch()
+        : other.isNoted() == read.isNoted();
   }
 
   /**

@@ -136,9 +136,9 @@ public final class BackupFindings {
                             "OTHER_HISTORY",
                             Severity.SEVERITY_WARNING,
                             "topics/" + topic.getKey(),
-                            "the object store has segments or manifests of another history of topic '"
+                            "the folders of topic '"
                                 + topic.getKey()
-                                + "' ("
+                                + "' in the object store have segments or manifests of another history ("
                                 + topic.getValue()
                                 + "), which may be the only copy of some records",
                             OTHER_HISTORY_HINT)))
