@@ -18,6 +18,7 @@ import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.TopicConfig;
+import io.grpc.Deadline;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * run beside the partition's jobs, so a slow store holds up no roll. Thread of the segments only.
  *
  * <p>It begins with an inspection, because it must know of another history before it writes. It
- * inspects again as a part of each sweep and each scrub, and when the marker was gone.
+ * inspects again once in {@code object-keep-ms}, as a part of each sweep, and when the marker was
+ * gone.
  */
 final class PartitionBackup {
   private final SegmentWork work;
@@ -44,10 +46,14 @@ final class PartitionBackup {
 
   private final Errand describing;
   private final Errand sweeping;
+  private final Errand inspecting;
   private final Errand scrubbing;
 
   /** Keeps a check of the newest manifest apart from the write of the next. */
   private final SegmentWork.Turns manifestTurns;
+
+  /** An election must not make all partitions read their objects. */
+  private final Deadline checksBegin;
 
   private BackupAge age = new BackupAge();
   private long ageMs;
@@ -64,7 +70,7 @@ final class PartitionBackup {
     this.inspector = new Inspector(work, partition, term);
     this.manifests = new Manifests(work, partition, inspector);
     this.sweep = new ObjectSweep(work, partition, inspector);
-    this.scrub = jobs.scrub.new Rotation(partition);
+    this.scrub = jobs.scrub.new Rotation(partition, this::isReady);
     this.uploads =
         new Uploads(
             work,
@@ -75,7 +81,9 @@ final class PartitionBackup {
             });
     this.describing = new Errand(work, this::advance);
     this.sweeping = new Errand(work, () -> {});
-    this.scrubbing = new Errand(work, this::advance);
+    this.inspecting = new Errand(work, this::advance);
+    this.scrubbing = new Errand(work, () -> {});
+    this.checksBegin = broker.deadlineAfter(bucket.config().keepMs());
     this.manifestTurns = work.new Turns(1);
   }
 
@@ -123,8 +131,12 @@ final class PartitionBackup {
     } else if (sweeping.isFree()) {
       sweeping.clearProblem();
     }
-    if (scrubbing.isFree() && scrub.isDue()) {
-      scrubbing.start(scrub.run(this::inspect), 0);
+    if (inspecting.isFree() && checksBegin.isExpired()) {
+      inspecting.start(inspect(), bucket.config().keepMs());
+    }
+    if (scrubbing.isFree() && checksBegin.isExpired()) {
+      scrubbing.clearProblem();
+      scrubbing.start(scrub.run(), bucket.config().keepMs());
     }
     uploads.advance(TopicTiering.isOn(config));
   }
@@ -238,7 +250,11 @@ final class PartitionBackup {
 
   private String problem() {
     return Stream.of(
-            uploads.problem(), describing.problem(), sweeping.problem(), scrubbing.problem())
+            uploads.problem(),
+            describing.problem(),
+            sweeping.problem(),
+            inspecting.problem(),
+            scrubbing.problem())
         .filter(text -> !text.isEmpty())
         .findFirst()
         .orElse("");

@@ -25,6 +25,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -172,14 +173,28 @@ class LastCopyTest {
                 codes.containsAll(List.of("OTHER_HISTORY topics/orders", "OTHER_HISTORY cluster")));
     assertThat(newer).isNotEmpty().allMatch(Files::exists);
 
+    CreateTopicRequest.Builder restore =
+        CreateTopicRequest.newBuilder().setRestoreFrom(TOPIC).setRestoreHistory(2);
+    restore.getTopicBuilder().setTopic("old");
+    assertThat(topics().createTopic(restore.build()).getRestored().getRecords()).isEqualTo(2);
+
+    // The discard spares what the restored topic has yet to copy.
     String clusterId = cluster.runningBroker(1).image().clusterId();
-    var unused =
-        topics()
-            .discardOtherHistories(
-                DiscardOtherHistoriesRequest.newBuilder().setClusterId(clusterId).build());
+    var discard = DiscardOtherHistoriesRequest.newBuilder().setClusterId(clusterId).build();
+    await().ignoreExceptions().until(() -> topics().discardOtherHistories(discard).getKept() == 0);
+    assertThat(BrokerClusterTest.fetch(cluster.channel(1), "old", 0))
+        .containsExactly("first", "lost");
     assertThat(newer).noneMatch(Files::exists);
     assertThat(shared).allMatch(Files::exists);
     await().until(this::findings, List::isEmpty);
+  }
+
+  @Test
+  void aDamagedObjectIsFoundAndRepairedUnasked() throws Exception {
+    Path object = segments().get(0);
+    byte[] intact = Files.readAllBytes(object);
+    Files.write(object, new byte[intact.length]);
+    await().until(() -> Arrays.equals(Files.readAllBytes(object), intact));
   }
 
   private void restart() throws Exception {
