@@ -179,7 +179,7 @@ public final class Pins {
     return pinned(store, pins.source, source.raftGroupId(), pins.source(1).getManifests(0));
   }
 
-  /** A running source may have swept the manifest. A later one of its history then counts. */
+  /** The manifest may be swept or lost by now. A later one of its history then counts. */
   static Manifest pinned(ObjectStore store, ObjectKeys keys, long raftGroupId, String pin) {
     if (pin.isEmpty()) {
       return new Manifest(keys, raftGroupId, "", SegmentList.EMPTY);
@@ -191,7 +191,7 @@ public final class Pins {
     try {
       return Backups.manifest(store, keys, raftGroupId, folder + pin);
     } catch (ObjectStoreException e) {
-      if (e.reason() != ObjectStoreException.Reason.NOT_FOUND) {
+      if (e.reason() == ObjectStoreException.Reason.UNAVAILABLE) {
         throw e;
       }
       DocumentName name = DocumentName.of(pin);
@@ -202,7 +202,10 @@ public final class Pins {
       if (later == null
           || later.content().version() < name.position()
           || (name.hasEpoch() && !name.isIn(later.lineage()))) {
-        throw e;
+        throw new ObjectStoreException(
+            e.reason(),
+            e.getMessage()
+                + ", so the restore waits; put it back, or delete the topic and restore it again");
       }
       return new Manifest(keys, raftGroupId, later.document().key(), later.content());
     }
