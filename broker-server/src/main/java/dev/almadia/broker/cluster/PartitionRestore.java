@@ -10,7 +10,6 @@ import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.TopicTiering.Source;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
-import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.ReplacedPartitions;
@@ -200,7 +199,13 @@ final class PartitionRestore {
               plan -> {
                 RestoredTopic.Builder report = plan.report().toBuilder();
                 if (backup.saved().manifest().key().isEmpty() && report.getBytes() == 0) {
-                  throw Backups.notSaved(request.getTopic() + "/" + request.getPartition());
+                  // The store has the marker, and the operator confirms the plan.
+                  report.addProblems(
+                      "the object store has no records of "
+                          + request.getTopic()
+                          + "/"
+                          + request.getPartition()
+                          + ", so it goes on empty");
                 }
                 if (report.getIncompletePartitionsCount() > 0) {
                   report

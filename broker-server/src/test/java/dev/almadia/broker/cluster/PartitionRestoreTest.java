@@ -72,6 +72,7 @@ class PartitionRestoreTest {
   @Test
   void recordsAndGroupsGoOn() throws Exception {
     String clusterId;
+    long newestGroupId;
     try (TestCluster started = start("old", 3)) {
       cluster = started;
       channel = cluster.channel(1);
@@ -96,8 +97,9 @@ class PartitionRestoreTest {
       awaitHealthy(channel);
       assertThat(fetch(channel, TOPIC, 0)).containsExactly("a", "b", "new");
       awaitSaved(3, 1);
+      newestGroupId = partition(channel, TOPIC, 0).getGroupId();
     }
-    forgetTheNewestRaftGroup(clusterId);
+    forgetRaftGroup(clusterId, newestGroupId);
     try (TestCluster started = start("new", 1)) {
       channel = started.channel(1);
       var request = RestoreClusterRequest.newBuilder().setClusterId(clusterId).build();
@@ -194,20 +196,44 @@ class PartitionRestoreTest {
     cluster.start(3);
     awaitHealthy(channel);
     assertThat(partition(channel, TOPIC, 0).getTargetBrokerIdsList()).containsExactly(2);
+    var create = CreateTopicRequest.newBuilder();
+    create
+        .getTopicBuilder()
+        .setTopic("unwritten")
+        .setPartitions(1)
+        .setReplicationFactor(1)
+        .getConfigBuilder()
+        .setTiering(Tiering.TIERING_ON);
+    create.addAssignmentsBuilder().addBrokerIds(2);
+    var created = topics().createTopic(create.build());
+    cluster.awaitSettled();
     cluster.kill(2);
     cluster.wipe(2);
     cluster.start(2);
     await().ignoreExceptions().until(() -> restore(true).getEndOffset() == 3);
     assertThat(restore(false).getRewoundGroups()).isZero();
+
+    // A partition that has uploaded nothing goes on empty, and the answer says so.
+    var empty = RestorePartitionRequest.newBuilder().setTopic("unwritten").build();
+    RestorePartitionResponse response =
+        await()
+            .ignoreExceptions()
+            .until(
+                () ->
+                    ClusterServiceGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(HANG)
+                        .restorePartition(empty),
+                any -> true);
+    assertThat(response.getRestored().getProblemsList())
+        .singleElement()
+        .asString()
+        .contains("goes on empty");
+    assertThat(produce(channel, "unwritten", 0, "first")).isZero();
   }
 
   /** As if the cluster was lost before that Raft group had written anything. */
-  private void forgetTheNewestRaftGroup(String clusterId) throws IOException {
-    Path written =
-        folder
-            .resolve("store")
-            .resolve(clusterId)
-            .resolve(String.valueOf(MetadataImage.FIRST_PARTITION_RAFT_GROUP + 3));
+  private void forgetRaftGroup(String clusterId, long raftGroupId) throws IOException {
+    Path written = folder.resolve("store").resolve(clusterId).resolve(String.valueOf(raftGroupId));
     Files.move(written, folder.resolve("unwritten"));
   }
 
