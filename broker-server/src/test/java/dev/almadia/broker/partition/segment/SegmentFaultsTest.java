@@ -133,7 +133,8 @@ class SegmentFaultsTest {
               }
             },
             files ->
-                files.size() == 1 && files.get(0).toString().matches(".*-1-[0-9a-f]+[.]segment"))
+                files.size() == 1
+                    && files.get(0).toString().matches(".*-1-[0-9a-f]+-[0-9]+[.]segment"))
         .get(0);
   }
 
