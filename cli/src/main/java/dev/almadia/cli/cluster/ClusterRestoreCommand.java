@@ -82,7 +82,8 @@ final class ClusterRestoreCommand extends AdminCommand {
             + " and "
             + Units.count(response.getGroups(), "consumer group")
             + " from the catalog of "
-            + Units.instant(response.getCatalogTimeMs()));
+            + Units.instant(response.getCatalogTimeMs())
+            + "; what an earlier run has restored stays as it is");
     if (response.getQueueGroups() > 0) {
       console.say(
           "also "

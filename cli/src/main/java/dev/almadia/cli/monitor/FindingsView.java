@@ -14,9 +14,11 @@ import dev.almadia.v1.Severity;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -180,13 +182,15 @@ public final class FindingsView {
     if (same.size() == 1) {
       return same.get(0).getResource();
     }
-    List<String> names = new ArrayList<>();
+    // Several replicas can report one partition.
+    Set<String> found = new LinkedHashSet<>();
     for (Finding finding : same) {
       Matcher partition = PARTITION.matcher(finding.getResource());
       if (partition.matches() && !TopView.isInternal(partition.group(1))) {
-        names.add(partition.group(1) + "/" + partition.group(2));
+        found.add(partition.group(1) + "/" + partition.group(2));
       }
     }
+    List<String> names = List.copyOf(found);
     int shown = Math.min(names.size(), RESOURCES_MAX);
     return String.join(", ", names.subList(0, shown)) + (shown < names.size() ? ", …" : "");
   }

@@ -89,11 +89,14 @@ final class RestoreCommand extends AdminCommand {
             + " on brokers "
             + plan.getBrokerIdsList()
             + "; later records are lost, and new ones take their offsets");
+    if (plan.getRewoundGroups() > 0) {
+      console.say(
+          Units.count(plan.getRewoundGroups(), "consumer group")
+              + " had a higher offset and will go on at "
+              + end);
+    }
     console.say(
-        Units.count(plan.getRewoundGroups(), "consumer group")
-            + " had a higher offset and will go on at "
-            + end
-            + "; move readers that keep their own offsets back to it, or they skip new records");
+        "move readers that keep their own offsets back to " + end + ", or they skip new records");
     if (plan.getQueueGroups() > 0) {
       console.say(
           Units.count(plan.getQueueGroups(), "queue group")

@@ -36,7 +36,7 @@ public final class RestoredTopics {
                 topic.getRecords(),
                 Units.bytes(topic.getBytes()),
                 topic.getNewestAppendMs() == 0
-                    ? (topic.getGapsCount() == 0 ? "none was uploaded" : "none is left")
+                    ? (topic.getGapsCount() == 0 ? "none is in the store" : "none is left")
                     : Units.instant(topic.getNewestAppendMs())));
     return table;
   }
