@@ -27,9 +27,9 @@ class ImportRulesTest {
         // It runs pure rules of the broker on facts from the public API.
         .and()
         .doNotHaveSimpleName("OlderBrokerChecks")
-        // It reads segments without a broker.
+        // They read segments without a broker.
         .and()
-        .haveNameNotMatching(".*\\.BucketReader(\\$.*)?")
+        .haveNameNotMatching(".*\\.Bucket(Reader|Scan)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("dev.almadia.broker..")
