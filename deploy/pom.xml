@@ -27,8 +27,8 @@
 
   <build>
     <plugins>
-      <!-- rocksdbjni carries 15 native libraries, 92 MB, and zstd-jni 17, 16 MB; the distribution is for Linux and macOS on x86_64 and
-           aarch64. -->
+      <!-- rocksdbjni carries 15 native libraries, 92 MB, zstd-jni 17, and snappy-java 27; the distribution is for Linux and macOS on
+           x86_64 and aarch64. -->
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
@@ -49,6 +49,12 @@
                      modificationtime="${project.build.outputTimestamp}" whenempty="fail">
                   <zipfileset src="${com.github.luben:zstd-jni:jar}"
                               excludes="aix/,freebsd/,win/,linux/arm/,linux/i386/,linux/loongarch64/,linux/mips64/,linux/ppc64/,linux/ppc64le/,linux/riscv64/,linux/s390x/"/>
+                </zip>
+                <basename property="snappy.jar" file="${org.xerial.snappy:snappy-java:jar}"/>
+                <zip destfile="${project.build.directory}/trimmed/${snappy.jar}"
+                     modificationtime="${project.build.outputTimestamp}" whenempty="fail">
+                  <zipfileset src="${org.xerial.snappy:snappy-java:jar}"
+                              excludes="**/AIX/,**/FreeBSD/,**/SunOS/,**/Windows/,**/android-*/,**/arm/,**/armv*/,**/loongarch64/,**/ppc*/,**/riscv64/,**/s390x/,**/x86/"/>
                 </zip>
               </target>
             </configuration>

@@ -99,6 +99,7 @@
       <excludes>
         <exclude>org.rocksdb:rocksdbjni</exclude>
         <exclude>com.github.luben:zstd-jni</exclude>
+        <exclude>org.xerial.snappy:snappy-java</exclude>
         <!-- Prometheus's protobuf format, 2 MB. Brokers serve only text. -->
         <exclude>io.prometheus:prometheus-metrics-exposition-formats</exclude>
       </excludes>
