@@ -3,6 +3,7 @@ package dev.almadia.broker.backup;
 
 import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.ControlParts;
+import dev.almadia.broker.cluster.MetadataLeaderCall;
 import dev.almadia.broker.cluster.TopicRestores;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.core.BrokerError;
@@ -22,9 +23,6 @@ import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.tier.Pins;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.routing.Async;
-import dev.almadia.broker.routing.LeaderCall;
-import dev.almadia.broker.routing.RetryBudget;
-import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -66,7 +64,7 @@ import java.util.stream.Collectors;
  */
 public final class ClusterRestore {
   private static final String FIELD = "cluster_id";
-  private static final long ROUTE_MS = 5_000;
+
   private static final long RESTORE_MS = TimeUnit.HOURS.toMillis(1);
 
   private final ControlParts parts;
@@ -99,42 +97,19 @@ public final class ClusterRestore {
     if (request.getHistory() > 1 || request.hasConfig()) {
       restores.checkOptions();
     }
-    return LeaderCall.start(
-        context,
-        call.hop(),
-        call.context(),
-        RetryBudget.of(context, call.deadline(), ROUTE_MS),
-        new LeaderCall.Steps<>() {
-          @Override
-          public Route route() {
-            return parts.router().routeMetadata(call.hop());
-          }
+    return new MetadataLeaderCall<>(parts, TopicServiceGrpc.getRestoreClusterMethod(), RESTORE_MS)
+        .start(call, request, Forwarder.Effect.READ, () -> run(request, call.context()));
+  }
 
-          @Override
-          public CompletableFuture<RestoreClusterResponse> runLocally(Route.Local leader) {
-            return restores
-                .cluster(FIELD, request.getClusterId(), request.getHistory())
-                .thenCompose(
-                    cluster ->
-                        restores
-                            .read(cluster::catalog)
-                            .thenCompose(
-                                catalog ->
-                                    new Run(request, cluster, catalog, call.context()).run()));
-          }
-
-          @Override
-          public CompletableFuture<RestoreClusterResponse> forward(int brokerId) {
-            return parts
-                .forwarder()
-                .unary(
-                    Forwarder.Destination.of(brokerId).onBehalfOf(call.caller()),
-                    TopicServiceGrpc.getRestoreClusterMethod(),
-                    request,
-                    Forwarder.Effect.READ,
-                    call.deadline() == null ? context.deadlineAfter(RESTORE_MS) : call.deadline());
-          }
-        });
+  private CompletableFuture<RestoreClusterResponse> run(
+      RestoreClusterRequest request, Context call) {
+    return restores
+        .cluster(FIELD, request.getClusterId(), request.getHistory())
+        .thenCompose(
+            cluster ->
+                restores
+                    .read(cluster::catalog)
+                    .thenCompose(catalog -> new Run(request, cluster, catalog, call).run()));
   }
 
   /** One restore. Its steps run one at a time. */

@@ -3,6 +3,7 @@ package dev.almadia.broker.backup;
 
 import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.ControlParts;
+import dev.almadia.broker.cluster.MetadataLeaderCall;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.features.Feature;
@@ -10,10 +11,7 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.broker.routing.Async;
-import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.LeaderReads;
-import dev.almadia.broker.routing.RetryBudget;
-import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -34,7 +32,7 @@ import java.util.function.Consumer;
  * blocks.
  */
 final class HistoryDiscard {
-  private static final long ROUTE_MS = 5_000;
+
   private static final long DISCARD_MS = TimeUnit.HOURS.toMillis(1);
 
   private final ControlParts parts;
@@ -60,36 +58,11 @@ final class HistoryDiscard {
               request.getClusterId(),
               "must be this cluster's id; see: almadia cluster info"));
     }
-    Deadline deadline =
-        call.deadline() == null ? context.deadlineAfter(DISCARD_MS) : call.deadline();
-    return LeaderCall.start(
-        context,
-        call.hop(),
-        call.context(),
-        RetryBudget.of(context, call.deadline(), ROUTE_MS),
-        new LeaderCall.Steps<>() {
-          @Override
-          public Route route() {
-            return parts.router().routeMetadata(call.hop());
-          }
-
-          @Override
-          public CompletableFuture<DiscardOtherHistoriesResponse> runLocally(Route.Local leader) {
-            return run(deadline);
-          }
-
-          @Override
-          public CompletableFuture<DiscardOtherHistoriesResponse> forward(int brokerId) {
-            return parts
-                .forwarder()
-                .unary(
-                    Forwarder.Destination.of(brokerId).onBehalfOf(call.caller()),
-                    TopicServiceGrpc.getDiscardOtherHistoriesMethod(),
-                    request,
-                    Forwarder.Effect.READ,
-                    deadline);
-          }
-        });
+    var atLeader =
+        new MetadataLeaderCall<>(
+            parts, TopicServiceGrpc.getDiscardOtherHistoriesMethod(), DISCARD_MS);
+    return atLeader.start(
+        call, request, Forwarder.Effect.READ, () -> run(atLeader.deadlineOf(call)));
   }
 
   private CompletableFuture<DiscardOtherHistoriesResponse> run(Deadline deadline) {

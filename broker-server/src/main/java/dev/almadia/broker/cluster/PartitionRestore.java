@@ -15,9 +15,6 @@ import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.ReplacedPartitions;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.partition.tier.SavedPartition;
-import dev.almadia.broker.routing.LeaderCall;
-import dev.almadia.broker.routing.RetryBudget;
-import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.Catalog;
@@ -48,7 +45,7 @@ import java.util.concurrent.TimeUnit;
  * <p>If the call fails midway, the operator repeats it.
  */
 final class PartitionRestore {
-  private static final long ROUTE_MS = 5_000;
+
   private static final long RESTORE_MS = TimeUnit.MINUTES.toMillis(10);
 
   private final ControlParts parts;
@@ -77,36 +74,16 @@ final class PartitionRestore {
     CallContext call = CallContext.current();
     // An older leader does not know this call.
     Features.check(Feature.PARTITION_RESTORES, context.image()).require();
-    return LeaderCall.start(
-        context,
-        call.hop(),
-        call.context(),
-        RetryBudget.of(context, call.deadline(), ROUTE_MS),
-        new LeaderCall.Steps<>() {
-          @Override
-          public Route route() {
-            return parts.router().routeMetadata(call.hop());
-          }
-
-          @Override
-          public CompletableFuture<RestorePartitionResponse> runLocally(Route.Local leader) {
-            return context
-                .metadataBarrier(call.deadline())
-                .thenCompose(ok -> new Run(request, call.requestedBy()).run());
-          }
-
-          @Override
-          public CompletableFuture<RestorePartitionResponse> forward(int brokerId) {
-            return parts
-                .forwarder()
-                .unary(
-                    Forwarder.Destination.of(brokerId).onBehalfOf(call.caller()),
-                    ClusterServiceGrpc.getRestorePartitionMethod(),
-                    request,
-                    request.getValidateOnly() ? Forwarder.Effect.READ : Forwarder.Effect.WRITE,
-                    call.deadline() == null ? context.deadlineAfter(RESTORE_MS) : call.deadline());
-          }
-        });
+    return new MetadataLeaderCall<>(
+            parts, ClusterServiceGrpc.getRestorePartitionMethod(), RESTORE_MS)
+        .start(
+            call,
+            request,
+            request.getValidateOnly() ? Forwarder.Effect.READ : Forwarder.Effect.WRITE,
+            () ->
+                context
+                    .metadataBarrier(call.deadline())
+                    .thenCompose(ok -> new Run(request, call.requestedBy()).run()));
   }
 
   /** One restore. Its steps run one at a time. */

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.cluster;
+
+import dev.almadia.broker.routing.LeaderCall;
+import dev.almadia.broker.routing.RetryBudget;
+import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * A call of many steps that runs on the metadata leader. Any thread; nothing blocks.
+ *
+ * @param limitMs how long another broker may take if the caller has set no deadline
+ */
+public record MetadataLeaderCall<Q, R>(
+    ControlParts parts, MethodDescriptor<Q, R> method, long limitMs) {
+  private static final long ROUTE_MS = 5_000;
+
+  /** Runs the steps if this broker leads, and otherwise forwards the request. */
+  public CompletableFuture<R> start(
+      CallContext call, Q request, Forwarder.Effect effect, Supplier<CompletableFuture<R>> steps) {
+    return LeaderCall.start(
+        parts.context(),
+        call.hop(),
+        call.context(),
+        RetryBudget.of(parts.context(), call.deadline(), ROUTE_MS),
+        new LeaderCall.Steps<>() {
+          @Override
+          public Route route() {
+            return parts.router().routeMetadata(call.hop());
+          }
+
+          @Override
+          public CompletableFuture<R> runLocally(Route.Local leader) {
+            return steps.get();
+          }
+
+          @Override
+          public CompletableFuture<R> forward(int brokerId) {
+            return parts
+                .forwarder()
+                .unary(
+                    Forwarder.Destination.of(brokerId).onBehalfOf(call.caller()),
+                    method,
+                    request,
+                    effect,
+                    deadlineOf(call));
+          }
+        });
+  }
+
+  public Deadline deadlineOf(CallContext call) {
+    return call.deadline() == null ? parts.context().deadlineAfter(limitMs) : call.deadline();
+  }
+}
