@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -37,6 +39,12 @@ public record MetadataLeaderCall<Q, R>(
           @Override
           public CompletableFuture<R> runLocally(Route.Local leader) {
             return steps.get();
+          }
+
+          /** The leader's "not found" is a fact, because no broker knows more than it does. */
+          @Override
+          public boolean isRetryable(BrokerError error, boolean wasForwarded) {
+            return Retryable.is(error);
           }
 
           @Override

@@ -9,6 +9,7 @@ import static dev.almadia.broker.server.BrokerClusterTest.partition;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
@@ -18,11 +19,13 @@ import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.server.TestCluster;
+import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.Catalog;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
 import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.LeasedRecord;
@@ -44,6 +47,7 @@ import dev.almadia.v1.UnsafeRecoverRequest;
 import dev.almadia.v1.UnsafeRecoverResponse;
 import dev.almadia.v1.UpdateTopicRequest;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,6 +83,7 @@ class PartitionRestoreTest {
       fill();
       clusterId = cluster.runningBroker(1).image().clusterId();
       Partition before = partition(channel, TOPIC, 0);
+      assertEveryBrokerNamesAnUnknownTopic();
 
       restoreAfterAnUnsafeRecovery();
 
@@ -190,6 +195,19 @@ class PartitionRestoreTest {
     assertThat(planned.getRestored().getRecords()).isEqualTo(2);
     assertThatThrownBy(() -> restore(false))
         .hasMessageContaining("may have more than the object store");
+  }
+
+  private void assertEveryBrokerNamesAnUnknownTopic() {
+    var request = RestorePartitionRequest.newBuilder().setTopic("absent").build();
+    for (int id : cluster.running()) {
+      var stub = ClusterServiceGrpc.newBlockingStub(cluster.channel(id)).withDeadlineAfter(HANG);
+      assertThat(
+              Statuses.errorOf(
+                      catchThrowableOfType(
+                          StatusRuntimeException.class, () -> stub.restorePartition(request)))
+                  .reason())
+          .isEqualTo(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND);
+    }
   }
 
   private void restoreAfterTheReturnOfAnEmptyDisk() throws Exception {
