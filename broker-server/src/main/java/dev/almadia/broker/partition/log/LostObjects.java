@@ -3,7 +3,6 @@ package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.internal.v1.Segment;
-import io.micrometer.core.instrument.Counter;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
@@ -25,7 +24,7 @@ public final class LostObjects {
   private record Lost(Segment segment, String problem) {}
 
   private final long raftGroupId;
-  private final Counter found;
+  private final Runnable onFound;
   private final Supplier<SegmentList> list;
 
   /** By the end of the segment. */
@@ -33,9 +32,9 @@ public final class LostObjects {
 
   private SegmentList prunedBy = SegmentList.EMPTY;
 
-  LostObjects(long raftGroupId, Counter found, Supplier<SegmentList> list) {
+  LostObjects(long raftGroupId, Runnable onFound, Supplier<SegmentList> list) {
     this.raftGroupId = raftGroupId;
-    this.found = found;
+    this.onFound = onFound;
     this.list = list;
   }
 
@@ -47,7 +46,7 @@ public final class LostObjects {
     String problem =
         "offsets " + segment.getFirstOffset() + " to " + (segment.getEndOffset() - 1) + ": " + why;
     lost.put(segment.getEndOffset(), new Lost(segment, problem));
-    found.increment();
+    onFound.run();
     if (lost.size() <= LOGGED_MAX) {
       LOG.error("Raft group {} has lost {}", raftGroupId, problem);
     }

@@ -74,7 +74,8 @@ public final class PartitionSegments {
     this.local = shared.segments();
     this.raftGroupId = raftGroupId;
     this.table = table;
-    this.lostObjects = new LostObjects(raftGroupId, local.lostObjects, table::list);
+    this.lostObjects =
+        new LostObjects(raftGroupId, () -> local.lostObjects.increment(), table::list);
   }
 
   /** The applied list. */
