@@ -141,6 +141,8 @@ def object_stores(cluster: Cluster, args: argparse.Namespace) -> str:
         cluster.cli("topics", "create", topic, *TIERED)
         cluster.cli("produce", topic, "--file", lines(cluster, 100, 200))
         await_uploaded(cluster, topic)
+        # A follower that still had the file would upload it again.
+        wait_until(lambda: not any(cluster.directory.glob("data-*/segments/*/*.segment")), "the files leave all disks")
         key = min(key for key in seaweed.objects() if key not in before and key.endswith(".segment"))
         intact = seaweed.request("GET", key) or b""
         seaweed.request(*(("DELETE", key, b"") if topic == "deleted" else ("PUT", key, intact[:100] + b"wrong" + intact[105:])))
