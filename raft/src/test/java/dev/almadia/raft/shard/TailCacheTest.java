@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -110,5 +111,55 @@ class TailCacheTest {
     }
 
     assertThat(cache.records()).isZero();
+  }
+
+  /** Entries share pages here, and each shard evicts the other's. */
+  @Test
+  void shardsThatEvictEachOtherReadNoRemovedEntryAndLoseNoBytes() {
+    TailCache cache = new TailCache(1_000 * COST);
+
+    var other = CompletableFuture.runAsync(() -> appendTruncateAndTrim(cache, 2));
+    appendTruncateAndTrim(cache, 1);
+    other.join();
+
+    assertThat(cache.bytes()).isZero();
+  }
+
+  private static void appendTruncateAndTrim(TailCache cache, long group) {
+    Random random = new Random(group);
+    TailCache.GroupTail tail = cache.open(group);
+    TreeMap<Long, Entry> log = new TreeMap<>();
+    long next = 1;
+    int hits = 0;
+    for (int step = 1; step <= 100_000; step++) {
+      long index = Math.max(1, next - random.nextInt(50));
+      if (random.nextInt(100) == 0) {
+        log.tailMap(index).clear();
+        tail.truncate(index);
+        next = index;
+      } else if (random.nextInt(2_000) == 0) {
+        log.headMap(index, true).clear();
+        tail.trimTo(index);
+      } else {
+        log.put(next, Entries.entry(group, step, next, random.nextInt(80)));
+        tail.append(log.get(next++));
+      }
+      for (Entry entry : tail.read(index, index + 3, Long.MAX_VALUE)) {
+        assertThat(entry).isSameAs(log.get(index++));
+        hits++;
+      }
+    }
+    assertThat(hits).isGreaterThan(100_000);
+    cache.close(group);
+  }
+
+  @Test
+  void smallEntriesShareARecordAndAreAllFound() {
+    TailCache cache = new TailCache(10_000 * COST);
+
+    Entries.entries(1, 1, 1, 320).forEach(cache.open(1)::append);
+
+    assertThat(cache.records()).isEqualTo(10);
+    assertThat(cache.read(1, 2, 999, Long.MAX_VALUE)).hasSize(319);
   }
 }
