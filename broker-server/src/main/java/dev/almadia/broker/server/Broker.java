@@ -17,9 +17,10 @@ import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.GrpcSecurity;
 import dev.almadia.broker.security.tls.PeerPolicy;
+import dev.almadia.broker.transport.grpc.EventLoops;
+import dev.almadia.broker.transport.grpc.GrpcLoops;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.HealthService;
-import dev.almadia.broker.transport.grpc.PeerLoops;
 import dev.almadia.broker.transport.http.HttpFront;
 import dev.almadia.broker.transport.http.HttpLimits;
 import dev.almadia.broker.transport.http.HttpSecurity;
@@ -102,7 +103,8 @@ public final class Broker {
   private final BrokerServices services;
   private final HealthService health;
   private final GrpcSecurity grpcSecurity;
-  private final PeerLoops peerLoops;
+  private final GrpcLoops peerLoops;
+  private final GrpcLoops clientLoops;
 
   /** Set by the first stop or kill; later ones only wait. */
   private final AtomicBoolean ending = new AtomicBoolean();
@@ -136,12 +138,17 @@ public final class Broker {
     BrokerMeters.registerProcess(meters);
     BrokerMeters.register(meters, store.counters());
     grpcSecurity = new GrpcSecurity(tls, this::peerPolicy, meters);
-    peerLoops =
-        new PeerLoops(
-            "almadia-" + config.brokerId() + "-peers",
-            Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+    peerLoops = new GrpcLoops("almadia-" + config.brokerId() + "-peers", EventLoops.countPerPort());
+    clientLoops =
+        new GrpcLoops("almadia-" + config.brokerId() + "-clients", EventLoops.countPerPort());
     SystemPlatform platform =
-        new SystemPlatform(config, meters, grpcSecurity, peerLoops, listenMs, this::onFatal);
+        new SystemPlatform(
+            config,
+            meters,
+            grpcSecurity,
+            new SystemPlatform.Loops(peerLoops, clientLoops),
+            listenMs,
+            this::onFatal);
     running =
         new RunningBroker(
             config,
@@ -300,7 +307,8 @@ public final class Broker {
             network.listen(),
             network.servesReflection() ? services.withReflection() : services.forClients(),
             health,
-            grpcSecurity.publicPort(config.limits(), files.publicPort()));
+            grpcSecurity.publicPort(config.limits(), files.publicPort()),
+            clientLoops);
     Endpoint httpListen = network.httpListen();
     if (httpListen != null) {
       http =
@@ -567,6 +575,7 @@ public final class Broker {
     services.close();
     shutdownAwait(publicServer);
     shutdownAwait(internalServer);
+    clientLoops.close();
     peerLoops.close();
     try {
       store.close();

@@ -9,8 +9,8 @@ import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.GrpcSecurity;
+import dev.almadia.broker.transport.grpc.GrpcLoops;
 import dev.almadia.broker.transport.grpc.PeerChannels;
-import dev.almadia.broker.transport.grpc.PeerLoops;
 import dev.almadia.broker.transport.peer.GrpcPeerLinks;
 import dev.almadia.broker.transport.peer.PeerContext;
 import dev.almadia.broker.transport.peer.PeerNetwork;
@@ -33,13 +33,19 @@ import java.util.function.BiConsumer;
 
 /** The real machine: system clocks, threads and sockets. Any thread. */
 public final class SystemPlatform implements Platform {
+  /**
+   * Forwarded calls use the clients' loops, so that an answer is often passed on by the thread that
+   * has read it.
+   */
+  public record Loops(GrpcLoops peers, GrpcLoops clients) {}
+
   private static final SecureRandom SECRETS = new SecureRandom();
 
   private final SystemEnvironment environment = new SystemEnvironment();
   private final BrokerConfig config;
   private final MeterRegistry meters;
   private final GrpcSecurity security;
-  private final PeerLoops loops;
+  private final Loops loops;
   private final long listensBeforeFormingMs;
   private final Pools pools;
   private final ObjectPools objects;
@@ -57,7 +63,7 @@ public final class SystemPlatform implements Platform {
       BrokerConfig config,
       MeterRegistry meters,
       GrpcSecurity security,
-      PeerLoops loops,
+      Loops loops,
       long listensBeforeFormingMs,
       BiConsumer<String, Throwable> onFailure) {
     this.listensBeforeFormingMs = listensBeforeFormingMs;
@@ -69,7 +75,7 @@ public final class SystemPlatform implements Platform {
     pools = new Pools(prefix, config.threads(), meters, onFailure);
     objects = new ObjectPools(prefix, config.objects().address(), config.data());
     probe = new ProbeFile(config.data());
-    threads = new AgentThreads(prefix, loops.onlyLoop(), onFailure);
+    threads = new AgentThreads(prefix, loops.peers().onlyLoop(), onFailure);
   }
 
   @Override
@@ -160,12 +166,12 @@ public final class SystemPlatform implements Platform {
 
   @Override
   public ManagedChannel channel(Endpoint address) {
-    return PeerChannels.open(address, security.toBrokers());
+    return PeerChannels.open(address, security.toBrokers(), loops.clients());
   }
 
   @Override
   public PeerNetwork links(PeerContext peerContext, PeerInbox inbox) {
-    return new GrpcPeerLinks(peerContext, inbox, meters, security.toBrokers(), loops);
+    return new GrpcPeerLinks(peerContext, inbox, meters, security.toBrokers(), loops.peers());
   }
 
   @Override

@@ -29,8 +29,8 @@ import dev.almadia.broker.security.TestAccess;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.broker.transport.grpc.GrpcLoops;
 import dev.almadia.broker.transport.grpc.GrpcServers;
-import dev.almadia.broker.transport.grpc.PeerLoops;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.link.Leadership;
@@ -83,7 +83,7 @@ import org.jspecify.annotations.Nullable;
 final class LiveBroker implements BrokerContext {
   private final AccessControl access = new TestAccess().control;
 
-  private static final PeerLoops LOOPS = new PeerLoops("live-broker", 2);
+  private static final GrpcLoops LOOPS = new GrpcLoops("live-broker", 2);
   private static final RaftTimings TIMINGS = new RaftTimings(20, 75, 5);
 
   private final LiveCluster cluster;

@@ -11,8 +11,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.EnumMap;
@@ -64,13 +62,11 @@ public final class KafkaPort implements KafkaModule.Port {
     memory = new PortMemory(limits.heldBytesMax());
     largeRequests = new LargeRequests(limits.heldBytesMax());
     apis = new ApiTable(List.of(), host);
-    loops =
-        new EventLoops(
-            Runtime.getRuntime().availableProcessors(), threadName, NioIoHandler.newFactory());
+    loops = new EventLoops(EventLoops.countPerPort(), threadName, EventLoops.fastestIo());
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops)
-            .channel(NioServerSocketChannel.class)
+            .channel(EventLoops.fastestServerChannel())
             .option(ChannelOption.SO_BACKLOG, BACKLOG)
             .option(ChannelOption.AUTO_READ, false)
             .childOption(ChannelOption.SO_KEEPALIVE, true)

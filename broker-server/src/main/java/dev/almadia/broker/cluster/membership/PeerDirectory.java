@@ -116,6 +116,11 @@ public final class PeerDirectory implements PeerAddresses {
 
   /** The likeliest address of a broker's internal port, null if none is known. */
   public @Nullable Endpoint addressOf(int brokerId) {
+    // Each forwarded call asks, so the usual answer parses nothing.
+    Reached last = reached.get(brokerId);
+    if (last != null && last.recorded().equals(recordedAddress(brokerId))) {
+      return last.address();
+    }
     List<Endpoint> addresses = of(brokerId);
     return addresses.isEmpty() ? null : addresses.get(0);
   }

@@ -4,7 +4,13 @@ package dev.almadia.broker.transport.grpc;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.SingleThreadIoEventLoop;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +24,24 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
   /** Each thread starts with its first task. */
   public EventLoops(int count, String threadName, IoHandlerFactory io) {
     super(count, new DefaultThreadFactory(threadName, true), io);
+  }
+
+  /**
+   * Half of the processors. With more loops, each wakes for fewer requests, and competes with the
+   * shards.
+   */
+  public static int countPerPort() {
+    return Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+  }
+
+  /** Epoll where its library loads, because it needs fewer system calls than the JDK's selector. */
+  public static IoHandlerFactory fastestIo() {
+    return Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+  }
+
+  /** The listening socket that goes with {@link #fastestIo}. */
+  public static Class<? extends ServerChannel> fastestServerChannel() {
+    return Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
   }
 
   @Override

@@ -124,10 +124,12 @@ public final class GrpcServers {
       Endpoint endpoint,
       List<ServerServiceDefinition> services,
       HealthService health,
-      ServerCredentials credentials)
+      ServerCredentials credentials,
+      GrpcLoops loops)
       throws StartupException {
     NettyServerBuilder builder =
-        builder(endpoint, credentials)
+        loops
+            .serve(builder(endpoint, credentials))
             .flowControlWindow(CLIENT_WINDOW_BYTES)
             .maxInboundMessageSize(PUBLIC_READ_BYTES_MAX)
             .maxConcurrentCallsPerConnection(callsPerConnectionMax)
@@ -159,7 +161,7 @@ public final class GrpcServers {
       Endpoint endpoint,
       List<ServerServiceDefinition> services,
       ServerCredentials credentials,
-      PeerLoops loops)
+      GrpcLoops loops)
       throws StartupException {
     NettyServerBuilder builder =
         loops

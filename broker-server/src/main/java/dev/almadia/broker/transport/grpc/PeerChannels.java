@@ -91,6 +91,16 @@ public final class PeerChannels implements AutoCloseable {
 
   /** A channel to an internal port. */
   public static ManagedChannel open(Endpoint address, ChannelCredentials credentials) {
+    return builder(address, credentials).build();
+  }
+
+  /** The same on a broker's own event loops. */
+  public static ManagedChannel open(
+      Endpoint address, ChannelCredentials credentials, GrpcLoops loops) {
+    return loops.open(builder(address, credentials));
+  }
+
+  private static NettyChannelBuilder builder(Endpoint address, ChannelCredentials credentials) {
     return NettyChannelBuilder.forTarget(
             HostTargets.of(address.host(), address.port()), BulkCredentials.around(credentials))
         .directExecutor()
@@ -98,8 +108,7 @@ public final class PeerChannels implements AutoCloseable {
         .maxInboundMessageSize(GrpcServers.INTERNAL_MESSAGE_BYTES_MAX)
         .flowControlWindow(WINDOW_BYTES)
         .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .build();
+        .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   /** The broker is there again: the channel's own back-off may have grown to minutes. */

@@ -7,7 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
-import dev.almadia.broker.transport.grpc.PeerLoops;
+import dev.almadia.broker.transport.grpc.GrpcLoops;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.PeerFrame;
 import dev.almadia.internal.v1.PeerHello;
@@ -73,7 +73,7 @@ public final class GrpcPeerLinks implements PeerNetwork {
       PeerInbox inbox,
       MeterRegistry meters,
       ChannelCredentials credentials,
-      PeerLoops loops) {
+      GrpcLoops loops) {
     this(
         peerContext,
         inbox,

@@ -6,8 +6,8 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.security.tls.PeerIdentity;
+import dev.almadia.broker.transport.grpc.GrpcLoops;
 import dev.almadia.broker.transport.grpc.GrpcServers;
-import dev.almadia.broker.transport.grpc.PeerLoops;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.ControlRequest;
 import dev.almadia.internal.v1.ControlResponse;
@@ -95,7 +95,7 @@ final class OutboundPeer {
 
   /** A channel over the machine's own network. */
   static ManagedChannel nettyChannel(
-      Endpoint address, ChannelCredentials credentials, PeerLoops loops) {
+      Endpoint address, ChannelCredentials credentials, GrpcLoops loops) {
     String target = HostTargets.of(address.host(), address.port());
     return loops.open(
         NettyChannelBuilder.forTarget(target, credentials)

@@ -4,7 +4,7 @@ package dev.almadia.broker.transport.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Endpoint;
-import dev.almadia.broker.transport.grpc.PeerLoops;
+import dev.almadia.broker.transport.grpc.GrpcLoops;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -53,7 +53,7 @@ class HostNamesTest {
           OutboundPeer.nettyChannel(
               new Endpoint("shop_broker_1", server.getPort()),
               InsecureChannelCredentials.create(),
-              new PeerLoops("test", 1));
+              new GrpcLoops("test", 1));
       System.out.print(
           HealthGrpc.newBlockingStub(channel)
               .check(HealthCheckRequest.getDefaultInstance())

@@ -7,11 +7,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoop;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,24 +15,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loops of the internal port and of Raft's links. Clients' connections use other loops,
- * so their handshakes and requests do not delay Raft's messages. Any thread.
+ * The event loops of a gRPC port, and of the channels that belong to it. The internal port and
+ * Raft's links have their own, so that clients' handshakes and requests do not delay Raft's
+ * messages. Any thread.
  */
-public final class PeerLoops implements AutoCloseable {
+public final class GrpcLoops implements AutoCloseable {
   private static final int CLOSE_MS = 1_000;
 
-  private final boolean isEpoll = Epoll.isAvailable();
   private final int count;
   private final EventLoops loops;
   private final List<ManagedChannel> channels = new ArrayList<>();
   private boolean closed;
 
   /** Each thread starts with its first task. */
-  public PeerLoops(String threadName, int count) {
+  public GrpcLoops(String threadName, int count) {
     this.count = count;
-    loops =
-        new EventLoops(
-            count, threadName, isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    loops = new EventLoops(count, threadName, EventLoops.fastestIo());
   }
 
   /** The loop of all connections; null if there are several loops. */
@@ -48,7 +42,7 @@ public final class PeerLoops implements AutoCloseable {
     return server
         .bossEventLoopGroup(loops)
         .workerEventLoopGroup(loops)
-        .channelType(isEpoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
+        .channelType(EventLoops.fastestServerChannel());
   }
 
   /** Opens a channel on these loops. It ends with them at the latest. */
@@ -56,7 +50,7 @@ public final class PeerLoops implements AutoCloseable {
     ManagedChannel channel =
         builder
             .eventLoopGroup(loops)
-            .channelType(isEpoll ? EpollSocketChannel.class : NioSocketChannel.class)
+            .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
             .build();
     if (closed) {
       return channel.shutdownNow();

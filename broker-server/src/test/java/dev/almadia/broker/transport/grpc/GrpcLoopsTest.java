@@ -8,8 +8,8 @@ import io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.Test;
 
 /** A link may reconnect at any moment of its broker's stop. These channels never connect. */
-class PeerLoopsTest {
-  private final PeerLoops loops = new PeerLoops("test", 1);
+class GrpcLoopsTest {
+  private final GrpcLoops loops = new GrpcLoops("test", 1);
 
   private ManagedChannel open() {
     return loops.open(NettyChannelBuilder.forAddress("127.0.0.1", 0).usePlaintext());
