@@ -116,6 +116,11 @@ final class ClusterFactsCollector {
     return ask(byLeader(few)).thenApply(found -> facts(image, found));
   }
 
+  /** Fresh reports on those of these Raft groups whose leaders answer. */
+  CompletableFuture<NavigableMap<Long, RaftGroupReport>> reportsOf(List<Long> raftGroups) {
+    return ask(byLeader(raftGroups));
+  }
+
   /** The current bytes of all partitions whose leaders answer, by Raft group. */
   CompletableFuture<Map<Long, Long>> sizes() {
     Map<Long, Long> sizes = new ConcurrentHashMap<>();

@@ -5,7 +5,9 @@ import dev.almadia.broker.cluster.core.ClusterActions;
 import dev.almadia.broker.cluster.core.ClusterController;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.ControllerSettings;
+import dev.almadia.broker.cluster.core.RaftGroupReport;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
@@ -22,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +38,9 @@ final class ControllerLoop {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerLoop.class);
   private static final long TURN_MS = 500;
   private static final long CALL_MS = 2000;
+
+  /** How far a preferred leader may be behind the best follower. It allows for a distant zone. */
+  private static final long LAG_MS_MAX = 200;
 
   /** A turn visits every partition. While nothing happens, it waits this long for each of them. */
   private static final long IDLE_NANOS_PER_PARTITION = 200_000;
@@ -139,7 +145,9 @@ final class ControllerLoop {
     idleRevision = isIdle ? image.revision() : -1;
     idleUntilNanos =
         context.nanoTime() + IDLE_NANOS_PER_PARTITION * image.partitionsByRaftGroup().size();
-    handOverUnlessStopping(actions.handOvers());
+    Predicate<ClusterActions.HandOver> isDrain = one -> !image.isActive(one.fromBrokerId());
+    handOverUnlessStopping(actions.handOvers().stream().filter(isDrain).toList());
+    handOverIfKeptUp(actions.handOvers().stream().filter(isDrain.negate()).toList());
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     for (MetadataCommand command : actions.commands()) {
       done =
@@ -184,6 +192,37 @@ final class ControllerLoop {
                         }
                       });
         });
+  }
+
+  /**
+   * A transfer holds writes until the successor has the whole log. A broker that lags as a follower
+   * would also be a slow leader. So it waits for a later turn.
+   */
+  private void handOverIfKeptUp(List<ClusterActions.HandOver> transfers) {
+    if (transfers.isEmpty()) {
+      return;
+    }
+    List<Long> raftGroups = transfers.stream().map(ClusterActions.HandOver::raftGroupId).toList();
+    var earlier = collector.reportsOf(raftGroups);
+    var later =
+        earlier
+            .thenCompose(reports -> Async.pause(context, LAG_MS_MAX))
+            .thenCompose(paused -> collector.reportsOf(raftGroups));
+    var unused =
+        earlier.thenAcceptBoth(
+            later,
+            (before, now) ->
+                handOverUnlessStopping(
+                    transfers.stream().filter(one -> hasKeptUp(one, before, now)).toList()));
+  }
+
+  private static boolean hasKeptUp(
+      ClusterActions.HandOver transfer,
+      Map<Long, RaftGroupReport> earlier,
+      Map<Long, RaftGroupReport> later) {
+    RaftGroupReport before = earlier.get(transfer.raftGroupId());
+    RaftGroupReport now = later.get(transfer.raftGroupId());
+    return before != null && now != null && now.hasKeptUp(transfer.toBrokerId(), before);
   }
 
   private void handOver(List<ClusterActions.HandOver> transfers) {

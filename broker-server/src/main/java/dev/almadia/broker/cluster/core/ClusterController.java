@@ -24,6 +24,7 @@ import dev.almadia.internal.v1.SetMetadataVoters;
 import dev.almadia.internal.v1.SetTargets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
@@ -261,6 +262,8 @@ public final class ClusterController {
     int more = image.partitionsByRaftGroup().size() / PARTITIONS_PER_HAND_OVER;
     List<HandOver> drained = new ArrayList<>();
     List<HandOver> balanced = new ArrayList<>();
+    // A broker takes its leaderships one by one, so that each shows whether it can take more.
+    Map<Integer, Integer> taken = new TreeMap<>();
     for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       HandOver off =
           drained.size() < DRAINED_PER_TURN_MAX + more
@@ -269,10 +272,12 @@ public final class ClusterController {
       if (off != null) {
         drained.add(off);
       } else if (image.leaderBalancing()
-          && balanced.size() < settings.handOversPerTurnMax() + more) {
+          && balanced.size() < settings.handOversPerTurnMax() + more
+          && taken.getOrDefault(placed.partition().preferredLeader(), 0) <= more) {
         HandOver to = asked(balance.toPreferred(placed), facts);
         if (to != null) {
           balanced.add(to);
+          taken.merge(to.toBrokerId(), 1, Integer::sum);
         }
       }
     }

@@ -2,6 +2,7 @@
 package dev.almadia.broker.cluster.core;
 
 import dev.almadia.raft.core.config.GroupConfig;
+import dev.almadia.raft.core.config.ReplicaId;
 import java.util.List;
 
 /**
@@ -40,5 +41,13 @@ public record RaftGroupReport(
       }
     }
     return config.voters().contains(replicaId) ? lastIndex : 0;
+  }
+
+  /** Whether a broker now has all that the best follower had at an earlier report. */
+  public boolean hasKeptUp(int brokerId, RaftGroupReport earlier) {
+    long goalIndex = earlier.followers.stream().mapToLong(Follower::matchIndex).max().orElse(0);
+    return followers.stream()
+        .anyMatch(
+            one -> ReplicaId.broker(one.replicaId()) == brokerId && one.matchIndex() >= goalIndex);
   }
 }

@@ -59,6 +59,34 @@ class PlannedHandoverTest {
   }
 
   @Test
+  void aBrokerGetsItsLeadershipBackOnlyWhenItKeepsUp() {
+    createPartition();
+    int preferred = partition().preferredLeader();
+    int other = partition().replicas().get(1);
+    cluster.broker(preferred).stop();
+    assertThat(cluster.runUntil(10_000, () -> !cluster.broker(preferred).isUp())).isTrue();
+    cluster.broker(preferred).start();
+    cluster.runFor(ControllerSettings.DEFAULT.leadAfterMillis() - 5_000);
+    for (SimBroker broker : cluster.brokers()) {
+      if (leads(broker.id())) {
+        cluster.world().network().delay(broker.id(), preferred, 300_000_000, 0);
+      }
+    }
+
+    ManagedChannel channel = cluster.channel(cluster.newClient(), other);
+    for (int millis = 0; millis < 20_000; millis += 20) {
+      ProducerServiceGrpc.newStub(channel).produce(WRITE, observer());
+      cluster.runFor(20);
+      assertThat(openCalls).as("writes that wait").isLessThan(10);
+    }
+
+    assertThat(leads(preferred)).isFalse();
+    cluster.world().network().heal();
+    assertThat(cluster.runUntil(10_000, () -> leads(preferred))).isTrue();
+    assertThat(failures).isEmpty();
+  }
+
+  @Test
   void aLeaderThatIsMovedAwayAcknowledgesItsLastWrites() {
     createPartition();
     ManagedChannel channel = cluster.channel(cluster.newClient(), 1);
