@@ -64,7 +64,7 @@ final class Housekeeping implements AutoCloseable {
     }
     if (startsJournalFile) {
       journal.release(flushedRound(), room.isScarce(), payloads::keep);
-      smallFiles.onJournalFile();
+      smallFiles.onJournalFile(room.isScarce());
       room.onJournalFile(states);
     } else if (room.isScarce()) {
       journal.release(flushedRound(), true, payloads::keep);

@@ -6,14 +6,15 @@ import java.util.List;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyMetaData;
 import org.rocksdb.CompactionOptions;
+import org.rocksdb.LevelMetaData;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Joins the small table files of quiet Raft groups, periodically and in the background. Log writer
- * thread only.
+ * Joins the small table files of quiet Raft groups and of long logs, periodically and in the
+ * background. Log writer thread only.
  *
  * <p>Each flush creates a file for every log family that was written. If a family has one group,
  * RocksDB moves its files down unchanged, so their number grows without bound. Fifteen quiet groups
@@ -32,6 +33,12 @@ final class SmallFileJoiner {
    */
   private static final int SMALL_PART = 4;
 
+  /** Joins write long logs once more, which does not pay for a family with fewer files. */
+  private static final int MANY_FILES = 128;
+
+  /** Joins write up to so many bytes for each new one. They then also catch up with older files. */
+  private static final int JOIN_PACE = 2;
+
   private static final Logger LOG = LoggerFactory.getLogger(SmallFileJoiner.class);
   private static final String LEVEL_1_FILES = "rocksdb.num-files-at-level1";
 
@@ -39,20 +46,83 @@ final class SmallFileJoiner {
   private final long smallBytes;
 
   private final TableFileTasks work;
+  private final long joinedBytes;
+  private final long journalFileBytes;
   private int journalFiles;
+  private boolean isSearchDue;
+
+  // The next three belong to the tasks' thread.
+  private int nextLog;
+  private int joinedJournalFiles;
+
+  /** The bytes that joins of long logs may write now. */
+  private long creditBytes;
 
   SmallFileJoiner(RocksFiles files, StoreOptions sizes, TableFileTasks work) {
     this.files = files;
     this.work = work;
+    this.joinedBytes = sizes.fileBytes() / 4;
+    this.journalFileBytes = sizes.journalFileBytes();
     this.smallBytes = sizes.logFileBytes() / SMALL_PART;
   }
 
   /** Every file has come of some rounds; so they are counted, and not the time. */
-  void onJournalFile() {
+  void onJournalFile(boolean isScarce) {
     journalFiles++;
-    if (journalFiles % JOURNAL_FILES == 0 && work.isDone()) {
-      work.add(this::join);
+    isSearchDue |= journalFiles % JOURNAL_FILES == 0;
+    if (!work.isDone()) {
+      return;
     }
+    if (isSearchDue) {
+      isSearchDue = false;
+      work.add(this::join);
+    } else if (!isScarce) {
+      int count = journalFiles;
+      work.add(() -> joinLongLogs(count));
+    }
+  }
+
+  /** Looks at one family. A task stays short, because removals of files wait behind it. */
+  private void joinLongLogs(int journalFileCount) {
+    creditBytes =
+        Math.min(
+            joinedBytes,
+            creditBytes + JOIN_PACE * journalFileBytes * (journalFileCount - joinedJournalFiles));
+    joinedJournalFiles = journalFileCount;
+    List<ColumnFamilyHandle> logs = files.compactedLogs();
+    if (creditBytes <= 0 || logs.isEmpty()) {
+      return;
+    }
+    ColumnFamilyHandle log = logs.get(nextLog % logs.size());
+    for (List<JoinPlan.Table> run : JoinPlan.runs(tablesIfMany(log), joinedBytes)) {
+      if (creditBytes <= 0) {
+        return;
+      }
+      try {
+        compact(log, run.stream().map(JoinPlan.Table::name).toList(), run.get(0).level());
+      } catch (RocksDBException e) {
+        LOG.debug("the files of a long log are not joined: {}", e.getMessage());
+        break;
+      }
+      creditBytes -= run.stream().mapToLong(JoinPlan.Table::bytes).sum();
+    }
+    nextLog = (nextLog + 1) % logs.size();
+  }
+
+  private List<JoinPlan.Table> tablesIfMany(ColumnFamilyHandle log) {
+    ColumnFamilyMetaData family = files.db().getColumnFamilyMetaData(log);
+    List<JoinPlan.Table> tables = new ArrayList<>();
+    for (LevelMetaData level : family.levels().subList(1, family.levels().size())) {
+      for (SstFileMetaData file : level.files()) {
+        tables.add(
+            new JoinPlan.Table(
+                file.fileName(),
+                level.level(),
+                Keys.groupOfEntry(file.smallestKey()),
+                file.size()));
+      }
+    }
+    return tables.size() < MANY_FILES ? List.of() : tables;
   }
 
   private void join() {
@@ -90,11 +160,15 @@ final class SmallFileJoiner {
   }
 
   private void join(ColumnFamilyHandle log, List<String> neighbours) throws RocksDBException {
-    if (neighbours.size() < JOINED) {
-      return;
+    if (neighbours.size() >= JOINED) {
+      compact(log, neighbours, 1);
     }
+  }
+
+  private void compact(ColumnFamilyHandle log, List<String> neighbours, int level)
+      throws RocksDBException {
     try (CompactionOptions options = new CompactionOptions()) {
-      files.db().compactFiles(options, log, neighbours, 1, 0, null);
+      files.db().compactFiles(options, log, neighbours, level, 0, null);
     }
   }
 }

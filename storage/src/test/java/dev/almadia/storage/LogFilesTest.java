@@ -75,6 +75,22 @@ class LogFilesTest {
   }
 
   @Test
+  void aLongLogGetsLargerFilesAndStaysWhole() {
+    for (long index = 1; index <= 2 * ROUNDS; index++) {
+      store.write(
+          unsynced(
+              append(1, entries(1, 1, index, index, PAYLOAD_BYTES), index),
+              append(2, entries(2, 1, index, index, PAYLOAD_BYTES / 4), index)));
+    }
+
+    Waiting.until(
+        () ->
+            store.files().db().getLiveFilesMetaData().stream()
+                .anyMatch(file -> file.level() > 1 && file.size() >= OPTIONS.fileBytes() / 4));
+    assertThat(store.read(2, 1, 2 * ROUNDS, Long.MAX_VALUE)).hasSize(2 * ROUNDS);
+  }
+
+  @Test
   void aDirectoryKeepsTheNumberOfItsFamilies() {
     store.write(synced(append(3, entries(3, 1, 1, 5, 100), 5)));
     store.close();
