@@ -42,12 +42,16 @@ final class CensusSchedule {
     pauseNanos = IDLE_NANOS;
   }
 
-  boolean isDue(long nowNanos, long lastDurationNanos) {
-    return nowNanos - startNanos >= Math.max(pauseNanos, pauseAfter(lastDurationNanos));
+  boolean isDue(long nowNanos, long pauseNanosMin) {
+    return nowNanos - startNanos >= Math.max(pauseNanos, pauseNanosMin);
   }
 
-  /** The shortest time between two starts. */
-  static long pauseAfter(long durationNanos) {
-    return Math.min(PAUSE_FACTOR * durationNanos, PAUSE_NANOS_MAX);
+  /**
+   * The shortest time between two starts. Processor time counts in full, because it grows with the
+   * disk and not with a stall.
+   */
+  static long pauseAfter(long durationNanos, long cpuNanos) {
+    return Math.max(
+        Math.min(PAUSE_FACTOR * durationNanos, PAUSE_NANOS_MAX), PAUSE_FACTOR * cpuNanos);
   }
 }

@@ -5,6 +5,7 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,8 @@ import org.slf4j.LoggerFactory;
  */
 final class PayloadCollector implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadCollector.class);
+
+  private static final int URGENT_PART = 10;
 
   static final int STEP_BYTES = 1 << 20;
   private static final int STEPS_MAX = 4;
@@ -61,7 +64,7 @@ final class PayloadCollector implements AutoCloseable {
 
   private volatile Map<Long, Long> neededByGroup = Map.of();
   private volatile Map<Long, Integer> harmed = Map.of();
-  private volatile long censusNanos;
+  private volatile long pauseNanos;
   private volatile boolean isMoving;
   private volatile boolean isUnfinished;
   private volatile boolean isClosed;
@@ -91,9 +94,9 @@ final class PayloadCollector implements AutoCloseable {
     work.check();
   }
 
-  /** How long the last census took. */
-  long censusNanos() {
-    return censusNanos;
+  /** The shortest time from the start of the last census to the next. */
+  long pauseNanos() {
+    return pauseNanos;
   }
 
   /** Whether a step is ready or being read. */
@@ -118,12 +121,17 @@ final class PayloadCollector implements AutoCloseable {
 
   private void run(Map<Long, Long> fileSizes) {
     long startNanos = System.nanoTime();
+    var threads = ManagementFactory.getThreadMXBean();
+    long startCpuNanos = threads.getCurrentThreadCpuTime();
     try {
       PayloadCensus census;
       try {
         census = new PayloadCensus(files, fileSizes, groups, unreadable);
       } finally {
-        censusNanos = System.nanoTime() - startNanos;
+        // A nearly full disk needs its space more than the processor.
+        boolean isUrgent = room.freeBytes() < room.deviceBytes() / URGENT_PART;
+        long cpuNanos = isUrgent ? 0 : threads.getCurrentThreadCpuTime() - startCpuNanos;
+        pauseNanos = CensusSchedule.pauseAfter(System.nanoTime() - startNanos, cpuNanos);
       }
       neededByGroup = census.neededByGroup();
       harmed = census.harmedReplicas();
@@ -162,7 +170,7 @@ final class PayloadCollector implements AutoCloseable {
       submit(new Step(List.of(), unneeded));
     }
     long usualWaste = Math.max(WASTE_FILES * fileBytes, neededBytes() / WASTE_PART);
-    long endNanos = System.nanoTime() + CensusSchedule.pauseAfter(censusNanos) + RUN_NANOS_MAX;
+    long endNanos = System.nanoTime() + pauseNanos + RUN_NANOS_MAX;
     boolean isFinished = true;
     for (long file : census.filesToEmpty(Math.min(usualWaste, room.freeBytes() / WASTE_PART))) {
       if (isClosed || System.nanoTime() - endNanos > 0) {

@@ -208,7 +208,7 @@ final class PayloadFiles implements AutoCloseable {
     if (collector.isUnfinished()) {
       schedule.onUnfinished();
     }
-    if (placer.hasFormat() && schedule.isDue(System.nanoTime(), collector.censusNanos())) {
+    if (placer.hasFormat() && schedule.isDue(System.nanoTime(), collector.pauseNanos())) {
       collect();
     }
   }

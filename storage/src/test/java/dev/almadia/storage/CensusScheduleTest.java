@@ -13,7 +13,7 @@ class CensusScheduleTest {
 
   private long dueAfterMs(long durationMs) {
     return LongStream.rangeClosed(0, 100_000)
-        .filter(ms -> schedule.isDue(ms * MS, durationMs * MS))
+        .filter(ms -> schedule.isDue(ms * MS, CensusSchedule.pauseAfter(durationMs * MS, 0)))
         .findFirst()
         .orElseThrow();
   }
@@ -52,5 +52,10 @@ class CensusScheduleTest {
     schedule.onUnfinished();
 
     assertThat(dueAfterMs(1)).isEqualTo(500);
+  }
+
+  @Test
+  void theLongCensusOfALargeDiskAlsoTakesATwentieth() {
+    assertThat(CensusSchedule.pauseAfter(30_000 * MS, 15_000 * MS)).isEqualTo(300_000 * MS);
   }
 }
