@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
+import java.util.Objects;
+import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyOptions;
@@ -31,6 +33,13 @@ import org.rocksdb.SstPartitionerFixedPrefixFactory;
 final class RocksTuning {
   private static final int INFO_LOG_BYTES = 4 << 20;
   private static final int INFO_LOG_FILES = 4;
+
+  /**
+   * A start replays the manifest, which by default grows to 1 GiB. RocksDB raises this limit with
+   * the number of files.
+   */
+  private static final long MANIFEST_BYTES = 8 << 20;
+
   private static final int MEMTABLES_MAX = 3;
   private static final int BACKGROUND_JOBS = 2;
   private static final long SYNC_STEP_BYTES = 1 << 20;
@@ -55,6 +64,18 @@ final class RocksTuning {
 
   private RocksTuning() {}
 
+  /**
+   * A memtable then remembers where each group's last row went, and starts its next search there.
+   * Java has no setter for that.
+   */
+  private static ColumnFamilyOptions withInsertHints() {
+    Properties hints = new Properties();
+    // The keys of meta have one byte before the group. In the others, the byte after it is 0.
+    hints.setProperty(
+        "memtable_insert_with_hint_prefix_extractor", "capped:" + (Keys.GROUP_BYTES + 1));
+    return Objects.requireNonNull(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(hints));
+  }
+
   /** Options for the column families without payloads. */
   static ColumnFamilyOptions family(StoreOptions sizes, Cache cache) {
     BlockBasedTableConfig table =
@@ -68,7 +89,7 @@ final class RocksTuning {
             // A seek passes over files without what it looks for, and reads nothing of them.
             .setIndexType(IndexType.kBinarySearchWithFirstKey)
             .setIndexShortening(IndexShorteningMode.kNoShortening);
-    ColumnFamilyOptions options = new ColumnFamilyOptions();
+    ColumnFamilyOptions options = withInsertHints();
     options.setTableFormatConfig(table);
     options.setWriteBufferSize(sizes.memtableBytes()).setMaxWriteBufferNumber(MEMTABLES_MAX);
     options.setMemtableMaxRangeDeletions(RANGE_DELETES_MAX);
@@ -118,6 +139,7 @@ final class RocksTuning {
     options.setAvoidFlushDuringShutdown(true);
     options.setDbWriteBufferSize(sizes.memtableTotalBytes());
     options.setMaxOpenFiles(sizes.openFilesMax());
+    options.setMaxManifestFileSize(MANIFEST_BYTES);
     options.setMaxBackgroundJobs(BACKGROUND_JOBS);
     options.setWritableFileMaxBufferSize(FILE_STEP_BYTES);
     options.setBytesPerSync(SYNC_STEP_BYTES);
