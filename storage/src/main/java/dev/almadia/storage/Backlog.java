@@ -5,16 +5,19 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of rounds that the journal has, and that RocksDB refuses until the disk has space. They
- * override RocksDB's rows. The log writer adds; any thread reads.
+ * The rows of rounds that the journal has, and RocksDB not yet: they are deferred, or the disk has
+ * no space. They override RocksDB's rows. The log writer adds; any thread reads.
  *
  * <p>A reader takes the backlog before it looks into RocksDB, and keeps it for the whole read. A
- * round that removes rows goes into a {@link #copy}, so no reader sees a part of it.
+ * round that removes rows goes into a {@link #copy}, so no reader sees a part of it. If RocksDB
+ * takes that round, a new backlog begins.
  */
 final class Backlog {
   /** What a row costs in memory besides its key and value. */
@@ -30,6 +33,12 @@ final class Backlog {
   private final Map<Long, JournalPlace> discards = new ConcurrentHashMap<>();
   private long bytes;
 
+  /**
+   * Rounds that follow all of {@link #rows}. Only a reader sorts them in, because most are never
+   * read from here.
+   */
+  private final Queue<ByteBuffer> unsorted = new ConcurrentLinkedQueue<>();
+
   private static NavigableMap<byte[], byte[]> sorted() {
     return new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
   }
@@ -38,7 +47,24 @@ final class Backlog {
     return ByteBuffer.allocate(1 + key.remaining()).put((byte) family).put(key.duplicate()).array();
   }
 
+  /** Adds the record of a round that only puts rows. */
+  void addPuts(ByteBuffer record) {
+    bytes += record.remaining();
+    unsorted.add(ByteBuffer.wrap(RoundRecord.bytes(record.duplicate())));
+  }
+
+  /** A round leaves the queue only when all its rows can be found. */
+  private synchronized void sortIn() {
+    for (int left = unsorted.size(); left > 0; left--) {
+      RoundRecord.forEach(
+          unsorted.element(),
+          (family, key, value, isRange) -> rows.put(keyOf(family, key), RoundRecord.bytes(value)));
+      unsorted.remove();
+    }
+  }
+
   Backlog copy() {
+    sortIn();
     Backlog copy = new Backlog();
     copy.rows.putAll(rows);
     copy.deletedRanges.putAll(deletedRanges);
@@ -49,6 +75,7 @@ final class Backlog {
 
   /** Adds the record of a round, which lies at this place of the journal. */
   void add(ByteBuffer record, JournalPlace place) {
+    sortIn();
     bytes += record.remaining() + ROW_COST_BYTES;
     RoundRecord.forEach(
         record,
@@ -75,6 +102,9 @@ final class Backlog {
 
   /** The row's value, empty if the row is deleted; null if RocksDB has the answer. */
   byte @Nullable [] row(int family, byte[] key) {
+    if (!unsorted.isEmpty()) {
+      sortIn();
+    }
     if (rows.isEmpty() && deletedRanges.isEmpty()) {
       return null;
     }

@@ -39,9 +39,18 @@ final class HeaderTable implements AutoCloseable {
 
   HeaderTable(RocksFiles files, long groupId, boolean fillsCache) {
     this.groupId = groupId;
-    this.backlog = files.backlog();
+
     this.options = new ReadOptions().setVerifyChecksums(true).setFillCache(fillsCache);
-    this.rows = files.db().newIterator(files.headers(), options);
+    Backlog taken = files.backlog();
+    RocksIterator opened = files.db().newIterator(files.headers(), options);
+    // Rows of an older backlog may have been replaced in RocksDB.
+    while (taken != files.backlog()) {
+      opened.close();
+      taken = files.backlog();
+      opened = files.db().newIterator(files.headers(), options);
+    }
+    this.backlog = taken;
+    this.rows = opened;
   }
 
   /**

@@ -205,6 +205,8 @@ public final class RocksLogStore implements LogStore {
   public List<RestoredGroup> restore() {
     return whileOpen(
         () -> {
+          // The restorer scans RocksDB, which lacks deferred rows.
+          boolean unused = writer.rowWriter().tryDrain();
           Restorer restorer = new Restorer(files, groups.states(), groups.faults());
           List<RestoredGroup> restored = restorer.restore();
           groups.faults().putAll(restorer.faults());

@@ -405,6 +405,11 @@ final class RoundBatch {
     return revives;
   }
 
+  /** Whether the round appends entries, and takes nothing away. */
+  boolean onlyAppends() {
+    return entries > 0 && record.onlyPuts() && freed.isEmpty() && !revives;
+  }
+
   int entries() {
     return entries;
   }

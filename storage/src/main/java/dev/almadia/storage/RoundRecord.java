@@ -63,6 +63,7 @@ final class RoundRecord {
   private static final ByteBuffer ROUND_KEY = ByteBuffer.allocateDirect(1).put(Keys.round()).flip();
 
   private ByteBuffer buffer = allocate(FIRST_BYTES);
+  private boolean onlyPuts;
 
   /** Begins on a page, as direct writes need. */
   private static ByteBuffer allocate(int bytes) {
@@ -77,8 +78,14 @@ final class RoundRecord {
       buffer = allocate(FIRST_BYTES);
     }
     buffer.clear();
+    onlyPuts = true;
     stamp.encode(buffer);
     buffer.position(HEADER_BYTES);
+  }
+
+  /** Whether the round neither deletes rows nor moves payloads. */
+  boolean onlyPuts() {
+    return onlyPuts;
   }
 
   void put(int family, byte[] key, byte[] value) {
@@ -117,6 +124,7 @@ final class RoundRecord {
   }
 
   private ByteBuffer operation(byte kind, int family, int keyBytes, int valueBytes) {
+    onlyPuts &= kind == PUT;
     int bytes = OPERATION_BYTES + keyBytes + valueBytes;
     if (buffer.remaining() < bytes + ROOM_BYTES) {
       int wanted = Math.addExact(buffer.position(), bytes + ROOM_BYTES);
@@ -164,16 +172,19 @@ final class RoundRecord {
     return isRight ? HEADER_BYTES + bodyBytes : 0;
   }
 
+  static void putStamp(ByteBuffer record, RocksFiles files, WriteBatch batch)
+      throws RocksDBException {
+    batch.put(
+        files.meta(), ROUND_KEY.duplicate(), record.slice(record.position(), RoundStamp.BYTES));
+  }
+
   /** Gives the operations of a whole record, from its position on, to a write batch. */
   static void apply(ByteBuffer record, RocksFiles files, PayloadPlacer placer, WriteBatch batch)
       throws RocksDBException {
     int start = record.position();
     ByteBuffer key = record.duplicate();
     ByteBuffer value = record.duplicate();
-    batch.put(
-        files.family(RocksFiles.META),
-        ROUND_KEY.duplicate(),
-        value.limit(start + RoundStamp.BYTES).position(start));
+    putStamp(record, files, batch);
     int at = start + HEADER_BYTES;
     int end = at + record.getInt(start + SIZE_AT);
     JournalPlace place = null;
@@ -213,12 +224,12 @@ final class RoundRecord {
   }
 
   /** Sees an operation. A deletion has an empty value; that of a range has its end as the value. */
-  interface Visitor {
-    void visit(int family, ByteBuffer key, ByteBuffer value, boolean isRange);
+  interface Visitor<E extends Exception> {
+    void visit(int family, ByteBuffer key, ByteBuffer value, boolean isRange) throws E;
   }
 
   /** Visits the operations of a whole record, from its position on. */
-  static void forEach(ByteBuffer record, Visitor visitor) {
+  static <E extends Exception> void forEach(ByteBuffer record, Visitor<E> visitor) throws E {
     int at = record.position() + HEADER_BYTES;
     int end = at + record.getInt(record.position() + SIZE_AT);
     while (at < end && record.get(at) != 0) {

@@ -33,9 +33,10 @@ final class RoundWriter implements AutoCloseable {
   private final DiskSpaceManager room;
   private final SpaceWaiter space;
   private final RowWriter rowWriter;
+  private final int largePayloadBytes;
   private final WriteBatch rows = new WriteBatch();
 
-  /** Number of the last round that both the journal and RocksDB have. */
+  /** Number of the last round that both the journal and readers have. */
   private long lastRound;
 
   /** Number of the last round on stable storage; never falls. Read by any thread. */
@@ -63,6 +64,7 @@ final class RoundWriter implements AutoCloseable {
     this.placer = opened.placer();
     this.room = opened.room();
     this.space = space;
+    this.largePayloadBytes = options.largePayloadBytes();
     this.rowWriter = new RowWriter(files, room);
     this.payloads = new PayloadFiles(opened, options, groups, counters, directory.points());
     this.housekeeping = new Housekeeping(opened, options, groups.states(), counters, payloads);
@@ -184,6 +186,12 @@ final class RoundWriter implements AutoCloseable {
 
   /** Gives a round to RocksDB and to readers. */
   private void publish(ByteBuffer record) throws RocksDBException {
+    if (batch.onlyAppends()
+        && record.remaining() < largePayloadBytes
+        && rowWriter.maybeDefer(record)) {
+      groups.update(batch.changed());
+      return;
+    }
     rows.clear();
     RoundRecord.apply(record, files, placer, rows);
     if (batch.removesRows()) {
@@ -216,7 +224,7 @@ final class RoundWriter implements AutoCloseable {
 
   boolean wantsSync() {
     // An idle log writer calls nothing else. The round that it is asked for meets the failure.
-    return !rowWriter.tryDrain() || housekeeping.wantsSync();
+    return (rowWriter.isDue() && !rowWriter.tryDrain()) || housekeeping.wantsSync();
   }
 
   /** Whether rounds or their rows wait for space. Any thread. */

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  * <p>After a flush has found no space, RocksDB refuses all writes. It looks for space every five
  * seconds, repeats the flush, and then takes writes again. Meanwhile the rows wait here, and
  * readers find them in the {@link Backlog}. The journal has their rounds, so a crash loses nothing.
+ * The rows of {@link DeferredRounds} wait in the same way.
  */
 final class RowWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RowWriter.class);
@@ -32,6 +33,7 @@ final class RowWriter implements AutoCloseable {
   private final RocksFiles files;
   private final DiskSpaceManager room;
   private final Deque<WriteBatch> waiting = new ArrayDeque<>();
+  private final DeferredRounds deferred = new DeferredRounds();
 
   /** A write that stalls inside RocksDB would stay there until a full disk has space again. */
   private final WriteOptions prompt = new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
@@ -62,34 +64,65 @@ final class RowWriter implements AutoCloseable {
   void write(WriteBatch rows, ByteBuffer record, JournalPlace place, boolean removesRows)
       throws RocksDBException {
     if (drain() && offer(rows)) {
+      if (removesRows) {
+        // A reader that still sees the removed rows must not find those that follow them.
+        files.setBacklog(new Backlog());
+      }
       return;
     }
-    if (!hasBacklog) {
-      LOG.warn(
-          "RocksDB has no space, so rows wait in memory and records are refused: {}",
-          String.valueOf(refusal));
-      hasBacklog = true;
-    }
+    onRefused();
     waiting.add(new WriteBatch(rows.data()));
     Backlog backlog = removesRows ? files.backlog().copy() : files.backlog();
     backlog.add(record, place);
     files.setBacklog(backlog);
   }
 
+  /**
+   * Makes the rows of a small round readable without RocksDB, unless too many wait. The round may
+   * only put rows.
+   */
+  boolean maybeDefer(ByteBuffer record) {
+    if (!waiting.isEmpty() || !deferred.maybeAdd(record)) {
+      return false;
+    }
+    files.backlog().addPuts(record);
+    return true;
+  }
+
+  /** Whether rows wait that RocksDB should get now. */
+  boolean isDue() {
+    return deferred.isEmpty() ? !waiting.isEmpty() : deferred.isDue();
+  }
+
+  private void onRefused() {
+    if (!hasBacklog) {
+      LOG.warn(
+          "RocksDB has no space, so rows wait in memory and records are refused: {}",
+          String.valueOf(refusal));
+      hasBacklog = true;
+    }
+  }
+
   /** Gives RocksDB the waiting rows, and returns whether it has taken all. */
   private boolean drain() throws RocksDBException {
-    if (!hasBacklog) {
+    if (!deferred.isEmpty()) {
+      waiting.add(deferred.take(files));
+    }
+    if (waiting.isEmpty()) {
       return true;
     }
     while (!waiting.isEmpty()) {
       if (!offer(waiting.element())) {
+        onRefused();
         return false;
       }
       waiting.remove().close();
     }
     files.setBacklog(new Backlog());
-    hasBacklog = false;
-    LOG.info("RocksDB has space again, and has taken the rows that waited");
+    if (hasBacklog) {
+      hasBacklog = false;
+      LOG.info("RocksDB has space again, and has taken the rows that waited");
+    }
     return true;
   }
 

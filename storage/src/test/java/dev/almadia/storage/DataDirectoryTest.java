@@ -202,6 +202,7 @@ class DataDirectoryTest {
     Path second = temp.resolve("second");
     try (RocksLogStore store = RocksLogStore.open(first, StoreOptions.small());
         FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
+      PayloadWork.drain(store);
       store.files().db().flush(wait, store.files().all());
     }
     RocksLogStore.open(second, StoreOptions.small()).close();

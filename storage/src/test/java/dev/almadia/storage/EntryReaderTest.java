@@ -27,6 +27,7 @@ class EntryReaderTest {
       store.write(synced(append(1, entries(1, 1, 1, 3, 100))));
       RocksFiles files = store.files();
       byte[] key = Keys.entry(1, 3);
+      PayloadWork.drain(store);
       byte[] oldHeader = files.db().get(files.headers(), key);
       store.write(synced(new GroupWrite(1, null, false, null, 3, entries(1, 2, 3, 3, 100), 0)));
       EntryReader reader = new EntryReader(files);

@@ -62,6 +62,7 @@ class JournalTest {
           made += (int) now.stream().filter(Predicate.not(before::contains)).count();
         }
         before = now;
+        PayloadWork.drain(store);
         store.files().db().flush(wait, store.files().all());
       }
       // One more now and then, where RocksDB has not told yet how far its files are.
@@ -109,6 +110,7 @@ class JournalTest {
         for (int i = 0; i < 20; i++) {
           store.write(unsynced(append(1, entries(1, 1, ++last, last, ENTRY_BYTES))));
         }
+        PayloadWork.drain(store);
         store.files().db().flush(wait, store.files().all());
       }
 

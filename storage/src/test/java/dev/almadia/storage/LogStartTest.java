@@ -323,6 +323,7 @@ class LogStartTest {
   private void flush() throws RocksDBException {
     RocksFiles files = store.files();
     try (FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
+      PayloadWork.drain(store);
       files.db().flush(wait, files.all());
     }
   }

@@ -241,6 +241,7 @@ class PayloadFilesTest {
     store.allowNewestFormat();
     store.write(synced(append(1, entries(1, 1, 1, 2, 10))));
     RocksFiles files = store.files();
+    PayloadWork.drain(store);
     byte[] former = files.db().get(files.log(1), Keys.entry(1, 2));
     store.write(synced(new GroupWrite(1, null, false, null, 2, entries(1, 2, 2, 2, BYTES), 0)));
     files.db().put(files.log(1), Keys.entry(1, 2), former);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDBException;
 
@@ -8,7 +10,13 @@ import org.rocksdb.RocksDBException;
 final class PayloadWork {
   private PayloadWork() {}
 
+  /** Gives RocksDB the deferred rows, for a test that goes past the store. */
+  static void drain(RocksLogStore store) {
+    assertThat(store.rowWriter().tryDrain()).isTrue();
+  }
+
   static void flush(RocksLogStore store) {
+    drain(store);
     try (FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
       store.files().db().flush(wait, store.files().all());
     } catch (RocksDBException e) {

@@ -76,6 +76,7 @@ class RepairingLogStoreTest {
     }
     try (FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
       RocksFiles files = store.opened().files();
+      PayloadWork.drain(store.opened());
       files.db().flush(wait, files.all());
     } catch (RocksDBException e) {
       if (!isDamaged || e.getStatus().getCode() != Status.Code.Corruption) {
@@ -169,6 +170,11 @@ class RepairingLogStoreTest {
           .as("a flush that waits")
           .hasMessageContaining("checksum mismatch");
     }
+    appendTo(3, 10);
+    // That round is deferred. It stays readable while RocksDB refuses it, and asks for the write
+    // that repairs.
+    Waiting.until(store::wantsSync);
+    assertThat(countOf(3)).isEqualTo(lastIndexes.get(3L).intValue());
     appendTo(3, 10);
 
     assertThat(store.harmedReplicas()).isEqualTo(Map.of(2L, SELF, 6L, SELF));

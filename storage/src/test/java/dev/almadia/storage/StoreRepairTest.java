@@ -292,6 +292,7 @@ class StoreRepairTest {
       store.write(
           synced(new GroupWrite(STATE_GROUP, null, false, new HardState(1, 1), 0, log, 300)));
       store.write(synced(save(STATE_GROUP, 100, 0)));
+      PayloadWork.drain(store);
       store.files().db().flush(waiting, store.files().all());
     }
     Path table =

@@ -45,6 +45,7 @@ class TableFaultTest {
         store.write(synced(append(group, entries(group, 1, 1, 40, 9_000), 40)));
       }
       RocksFiles files = store.files();
+      PayloadWork.drain(store);
       files.db().flush(wait, files.all());
     }
     return Image.of(live, temp.resolve("image"));
@@ -61,6 +62,7 @@ class TableFaultTest {
         store.write(synced(append(group, entries(group, 1, 1, 40, 50), 30)));
       }
       RocksFiles files = store.files();
+      PayloadWork.drain(store);
       change.apply(files, options);
       files.db().flush(wait, files.all());
     }
