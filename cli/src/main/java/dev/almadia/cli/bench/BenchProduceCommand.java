@@ -295,9 +295,11 @@ final class BenchProduceCommand extends ClientCommand {
           || figures.isHopeless()) {
         return;
       }
-      Pacer.awaitUntil(due);
-      if (System.nanoTime() - plan.endNanos() >= 0) {
-        return;
+      if (rate > 0) {
+        Pacer.awaitUntil(due);
+        if (System.nanoTime() - plan.endNanos() >= 0) {
+          return;
+        }
       }
       sender.send(number + i, due);
     }
@@ -321,8 +323,7 @@ final class BenchProduceCommand extends ClientCommand {
 
   private void done(long count, long dueNanos, @Nullable Throwable error, LoadStats figures) {
     if (error == null) {
-      figures.done(count, count * recordBytes);
-      figures.took(dueNanos);
+      figures.done(count, count * recordBytes, dueNanos);
     } else {
       figures.failed(count, error);
     }

@@ -5,7 +5,7 @@ import com.google.gson.JsonObject;
 import dev.almadia.cli.text.Table;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import org.HdrHistogram.ConcurrentHistogram;
+import org.HdrHistogram.AtomicHistogram;
 import org.HdrHistogram.Histogram;
 
 /** A latency histogram with percentiles. Any thread. */
@@ -13,7 +13,7 @@ final class Latencies {
   private static final long MICROS_MAX = TimeUnit.MINUTES.toMicros(10);
   private static final double[] SHOWN = {50, 90, 99, 99.9, 100};
 
-  private final Histogram micros = new ConcurrentHistogram(MICROS_MAX, 3);
+  private final Histogram micros = new AtomicHistogram(MICROS_MAX, 3);
 
   /** Takes something that is done now, and since when it was to be done. */
   void addSince(long sinceNanos) {

@@ -37,8 +37,8 @@ final class LoadStats {
   private final long warmNanos;
   private final long intervalNanos;
   private final Latencies latencies = new Latencies();
-  private final LongAdder allRecords = new LongAdder();
-  private final LongAdder allBytes = new LongAdder();
+  private final LongAdder warmRecords = new LongAdder();
+  private final LongAdder warmBytes = new LongAdder();
   private final LongAdder records = new LongAdder();
   private final LongAdder bytes = new LongAdder();
   private final LongAdder failed = new LongAdder();
@@ -89,15 +89,26 @@ final class LoadStats {
 
   /** Takes records that are done now. */
   void done(long count, long byteCount) {
+    count(count, byteCount, nanoTime.getAsLong());
+  }
+
+  /** Takes records that are done now, and how long they took. */
+  void done(long count, long byteCount, long dueNanos) {
     long now = nanoTime.getAsLong();
-    allRecords.add(count);
-    allBytes.add(byteCount);
+    count(count, byteCount, now);
+    time(dueNanos, now);
+  }
+
+  private void count(long count, long byteCount, long now) {
     if (first.get() == null) {
       boolean unused = first.compareAndSet(null, new Arrival(now, count, byteCount));
     }
     if (counts(now)) {
       records.add(count);
       bytes.add(byteCount);
+    } else {
+      warmRecords.add(count);
+      warmBytes.add(byteCount);
     }
     if (now - lastNanos.get() > 0) {
       long unused = lastNanos.accumulateAndGet(now, Math::max);
@@ -106,10 +117,14 @@ final class LoadStats {
 
   /** Takes how long something took that is done now, from when it was due. */
   void took(long dueNanos) {
+    time(dueNanos, nanoTime.getAsLong());
+  }
+
+  private void time(long dueNanos, long now) {
     if (!counts(dueNanos)) {
       return;
     }
-    long nanos = nanoTime.getAsLong() - dueNanos;
+    long nanos = now - dueNanos;
     latencies.add(nanos);
     Latencies present = latest;
     if (present != null) {
@@ -132,11 +147,11 @@ final class LoadStats {
 
   /** Records so far, with those of the warm-up. */
   long allRecords() {
-    return allRecords.sum();
+    return warmRecords.sum() + records.sum();
   }
 
   long allBytes() {
-    return allBytes.sum();
+    return warmBytes.sum() + bytes.sum();
   }
 
   /** Closes the present interval if its time is over; tells its figures then. */

@@ -172,7 +172,7 @@ final class BatchLimits {
     }
     return !record.hasKey() && needsKeys()
         ? keyRequired()
-        : refusalOf(record.getSerializedSize(), setBytes(record));
+        : refusalOf(record.getSerializedSize(), setBytes(record.getSerializedSize()));
   }
 
   /** Why a batch cannot be sent, though it is not divisible; null if it can. */
@@ -210,9 +210,10 @@ final class BatchLimits {
     return AlmadiaException.ofPart(failure, Outcome.NOT_APPLIED, operation, where);
   }
 
-  /** Bytes of a set that has only this record. */
-  static long setBytes(Record record) {
-    return CodedOutputStream.computeMessageSize(RecordSet.RECORDS_FIELD_NUMBER, record);
+  /** Bytes of a set that has only one record of this size. */
+  static int setBytes(int recordBytes) {
+    return CodedOutputStream.computeUInt32Size(RecordSet.RECORDS_FIELD_NUMBER, recordBytes)
+        + recordBytes;
   }
 
   private @Nullable AlmadiaException refusalOf(long size, long setSize) {

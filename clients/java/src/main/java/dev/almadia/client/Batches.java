@@ -3,8 +3,10 @@ package dev.almadia.client;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import dev.almadia.codec.CodecException;
 import dev.almadia.codec.Codecs;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
@@ -16,6 +18,7 @@ import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
 import io.grpc.Status;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -212,5 +215,22 @@ public final class Batches {
     public void writeLazy(ByteBuffer value) {
       crc.update(value);
     }
+  }
+
+  /** Writes a RecordSet of this size in one pass over the records. */
+  static ByteString serialize(List<Record> records, int setBytes) {
+    byte[] set = new byte[setBytes];
+    CodedOutputStream out = CodedOutputStream.newInstance(set);
+    try {
+      for (Record record : records) {
+        out.writeTag(RecordSet.RECORDS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        out.writeUInt32NoTag(record.getSerializedSize());
+        record.writeTo(out);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    out.checkNoSpaceLeft();
+    return UnsafeByteOperations.unsafeWrap(set);
   }
 }

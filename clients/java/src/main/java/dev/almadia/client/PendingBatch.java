@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-import com.google.protobuf.ByteString;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceStreamAck;
 import dev.almadia.v1.Record;
-import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.WriteOutcome;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -34,14 +32,15 @@ final class PendingBatch {
   /** The transaction that it is staged for; null if none. */
   @Nullable Receipts transaction;
 
-  private final RecordSet.Builder building = RecordSet.newBuilder();
+  private final List<Record> building = new ArrayList<>();
   private final List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
   private @Nullable OpaqueRecordBatch sealed;
   private @Nullable CompletableFuture<ProduceStreamAck> whole;
   private int wholeCount;
   private long bytes;
-  private long largestRecordBytes;
-  private long largestSetBytes;
+  private int setBytes;
+  private int largestRecordBytes;
+
   private boolean hasKeyless;
 
   /** The places of the records that have an id; null if none has. Empty if it came ready made. */
@@ -129,7 +128,7 @@ final class PendingBatch {
 
   /** Bytes of a set with only that record; 0 if it came ready made. */
   long largestSetBytes() {
-    return largestSetBytes;
+    return whole == null ? BatchLimits.setBytes(largestRecordBytes) : 0;
   }
 
   /** Whether a record lacks a key; false if it came ready made. */
@@ -148,7 +147,7 @@ final class PendingBatch {
 
   /** Its records as their callers gave them. Another thread may be in {@link #make}. */
   synchronized List<EarlyRecords.Early> unpack() {
-    List<Record> records = sealed == null ? building.getRecordsList() : Batches.recordsOf(sealed);
+    List<Record> records = sealed == null ? building : Batches.recordsOf(sealed);
     List<EarlyRecords.Early> given = new ArrayList<>();
     for (int i = 0; i < records.size(); i++) {
       long recordBytes = (long) records.get(i).getSerializedSize() + Producer.SET_FRAME_BYTES;
@@ -192,10 +191,11 @@ final class PendingBatch {
 
   /** Adds a record that takes so many bytes in the set. */
   void add(Record record, long recordBytes, CompletableFuture<Acknowledged> future) {
-    var unused = building.addRecords(record);
+    int size = record.getSerializedSize();
+    building.add(record);
     bytes += recordBytes;
-    largestRecordBytes = Math.max(largestRecordBytes, record.getSerializedSize());
-    largestSetBytes = Math.max(largestSetBytes, BatchLimits.setBytes(record));
+    largestRecordBytes = Math.max(largestRecordBytes, size);
+    setBytes += BatchLimits.setBytes(size);
     hasKeyless |= !record.hasKey();
     if (!record.getRecordId().isEmpty()) {
       withIds = withIds == null ? new BitSet() : withIds;
@@ -242,8 +242,7 @@ final class PendingBatch {
    */
   synchronized void make() {
     try {
-      ByteString set = building.build().toByteString();
-      sealed = Batches.opaque(set, count(), codec);
+      sealed = Batches.opaque(Batches.serialize(building, setBytes), count(), codec);
       building.clear();
     } catch (RuntimeException e) {
       problem = e;
