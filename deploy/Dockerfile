@@ -6,7 +6,7 @@
 #
 # and without a Docker daemon: deploy/build-image (see README.md).
 #
-# BASE: any Debian or Ubuntu. One that has Java 17 and tini already is taken as it is, so that the build needs no network.
+# BASE: any Debian or Ubuntu. One that has Java 17 or newer and tini already is taken as it is, so that the build needs no network.
 ARG BASE=docker.io/library/debian:bookworm-slim
 FROM ${BASE}
 
@@ -27,6 +27,8 @@ ADD target/almadia-*.tar.gz /opt/
 RUN ln -s /opt/almadia-* /opt/almadia \
     && ln -s /opt/almadia/bin/almadia /usr/local/bin/almadia \
     && almadia --version
+# A base with Java 25 or newer also gets the AOT cache.
+RUN if java -version 2>&1 | grep -qE 'version "(2[5-9]|[3-9][0-9])'; then /opt/almadia/bin/almadia-train; fi
 
 # Spares RocksDB a child process that asks which C library this is.
 ENV ROCKSDB_MUSL_LIBC=false
