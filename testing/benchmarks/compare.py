@@ -21,10 +21,11 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE / "versus")]
 import measure  # noqa: E402
 from almadia import Almadia  # noqa: E402
-from kafka import fetch  # noqa: E402
+from kafka import KafkaClients, fetch  # noqa: E402
+from kafka_port import KafkaPort  # noqa: E402
 from measure import median, table  # noqa: E402
 from turns import LOADS, Turns  # noqa: E402
-from warm_client import use_java  # noqa: E402
+from warm_client import WarmClient, use_java  # noqa: E402
 
 USUAL = ("1KiB-16p-128KiB", "1KiB-1000p-128KiB", "500/s-1p", "5000/s-16p", "cached-16p")
 FIELDS = {"rate": ("records/s", ",.0f"), "p50": ("p50 ms", ".2f"), "p99": ("p99 ms", ".1f"), "brokerMsPerMb": ("brokers' CPU ms/MB", ",.2f"),
@@ -60,6 +61,8 @@ def main():
     parser.add_argument("--stored", type=float, default=0, metavar="GB", help="records that each broker holds during all loads")
     parser.add_argument("--java", default="", metavar="HOME", help="the JDK for all sides (default: the newest in /usr/lib/jvm)")
     parser.add_argument("--load", action="append", choices=LOADS, help=f"only these (default: {', '.join(USUAL)})")
+    parser.add_argument("--quick", action="store_true", help="short warm-ups")
+    parser.add_argument("--kafka-load", action="append", default=[], choices=LOADS, help="then these, through the Kafka ports")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     for command in {measure.ALMADIA, *(command for _, command, _, _ in args.sides)}:
@@ -70,7 +73,9 @@ def main():
         measure.need_space(place, (15 + round(3 * args.stored)) * len(args.sides))
         sides = {f"{number}: {text}": Almadia(f"{place}/{number}", command=command, jvm_options=options, variables=variables)
                  for number, (text, command, options, variables) in enumerate(args.sides, 1)}
-        turns = Turns(sides, args.rounds, args.seconds)
+        clients = KafkaClients(f"{place}/kafka", [], [WarmClient(fetch()) for _ in range(2)], tuned=True)
+        ports = {who + ", Kafka port": KafkaPort(side, clients) for who, side in sides.items()}
+        turns = Turns({**sides, **ports}, args.rounds, args.seconds, args.quick)
         try:
             for side in sides.values():
                 side.start()
@@ -79,8 +84,10 @@ def main():
                     store(turns.switch_to(who), args.stored)
                 turns.warm(who, args.warm)
             results = {name: turns.run(name, LOADS[name], list(sides)) for name in args.load or USUAL}
+            for name in args.kafka_load:
+                results.setdefault(name, {}).update(turns.run(name, LOADS[name], list(ports)))
         finally:
-            for side in sides.values():
+            for side in (*sides.values(), *clients.clients):
                 side.stop()
     print(table(["load", "side", *(heading for heading, _ in FIELDS.values())],
                 [[name, who, *(format(median(runs, field), form) if field in runs[0] else "" for field, (_, form) in FIELDS.items())]

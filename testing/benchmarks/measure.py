@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the runs against real brokers share: load clients, processor time, memory, the disk, the machine, tables."""
 
+import concurrent.futures
 import json
+import mmap
 import os
 import pathlib
 import platform
@@ -144,6 +146,23 @@ def sync_ms(directory):
             took.append((time.monotonic() - start) * 1000)
     path.unlink()
     return statistics.median(took)
+
+
+def disk_limit(directory, seconds=6):
+    """The MB/s that three writers together get into new files, past the page cache and with a sync every 4 MiB."""
+    def write(file):
+        piece, direct = mmap.mmap(-1, 4 * MIB), os.open(file, os.O_WRONLY | os.O_CREAT | os.O_DIRECT)
+        piece.write(os.urandom(len(piece)))
+        while time.monotonic() < start + seconds:
+            os.write(direct, piece)
+            os.fdatasync(direct)
+        os.close(direct)
+        return os.path.getsize(file)
+
+    settle()
+    with tempfile.TemporaryDirectory(dir=directory) as place, concurrent.futures.ThreadPoolExecutor(3) as pool:
+        start = time.monotonic()
+        return sum(pool.map(write, (f"{place}/{number}" for number in range(3)))) / 1e6 / (time.monotonic() - start)
 
 
 class SyncWatch(threading.Thread):

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What more partitions, connections and data cost: how each figure grows.
+"""What more partitions and connections cost: how each figure grows.
 
-Partitions and connections on three brokers; the size of the log on one, as it is a cost of each replica. Figures go to standard
+It runs three brokers. Figures go to standard
 output and, with --out, as a report with charts to a directory.
 """
 
@@ -26,20 +26,15 @@ from measure import KIB, MIB, median, table  # noqa: E402
 from turns import COMPILER_CPU_MAX  # noqa: E402
 from warm_client import compiler_seconds, use_java  # noqa: E402
 
-PARTS = {"partitions": [16, 100, 1000, 5000], "connections": [1, 100, 1000], "gibibytes": [1, 20]}
-TITLES = {"partitions": "partitions", "connections": "connections", "gibibytes": "GiB of log"}
+PARTS = {"partitions": [16, 100, 1000, 5000], "connections": [1, 100, 1000]}
+TITLES = {"partitions": "partitions", "connections": "connections"}
 HEADINGS = {
     "partitions": {"createSeconds": "create and elect, s", "idleCpu": "idle brokers, % of a core", "rssMiB": "memory of a broker, MiB",
                    "mbPerSecond": "MB/s", "p99": "p99 ms under full load", "cpuMsPerMb": "CPU ms/MB", "restartSeconds": "start after kill -9, s"},
     "connections": {"p50": "p50 ms at 2,000/s", "p99": "p99 ms at 2,000/s", "cpu": "brokers, % of a core", "rssMiB": "memory of a broker, MiB"},
-    "gibibytes": {"fillMbPerSecond": "written, MB/s", "restartSeconds": "start after kill -9, s", "firstMs": "first record from the middle, ms",
-                  "readMbPerSecond": "read from the middle, MB/s", "p99": "p99 ms at 10 MB/s", "p99Retention": "p99 ms while half of it is removed",
-                  "fullGib": "disk before, GiB", "freedGib": "disk after, GiB"},
 }
 RECORD_BYTES = KIB
 CONNECTION_RATE = 2_000
-SLOW_RATE = 10_000
-LOG_PARTITIONS = 4
 WARM_SECONDS_MAX = 90
 METHOD = f"""\
 Records have {RECORD_BYTES} bytes, and each is synced. The load shares the machine with the brokers.
@@ -49,9 +44,7 @@ Records have {RECORD_BYTES} bytes, and each is synced. The load shares the machi
 - Memory is resident memory, including what earlier rows have left.
 - Each connection has one stream, and sends one record a batch to 16 partitions. Each is a whole Java client with its own threads, so
   1,000 of them and the brokers overload two cores.
-- Partitions get batches of 128 KiB in turn. [Idle partitions](../../broker-server/design/performance.md#idle-partitions) has a run with 50,000.
-- Each size of the log gets one new broker with {LOG_PARTITIONS} partitions, and no warm-up. The log is evicted from the page cache before each start
-  and read."""
+- Partitions get batches of 128 KiB in turn. [Idle partitions](../../broker-server/design/performance.md#idle-partitions) has a run with 50,000."""
 
 
 def rss_mib(cluster):
@@ -77,9 +70,9 @@ def warm_up(system, load):
             return
 
 
-def create(cluster, partitions, replicas=3):
+def create(cluster, partitions):
     start = time.monotonic()
-    cluster.cli("topics", "create", "load", "--partitions", str(partitions), "--replication-factor", str(replicas))
+    cluster.cli("topics", "create", "load", "--partitions", str(partitions), "--replication-factor", "3")
     cluster.wait_healthy(300)
     return time.monotonic() - start
 
@@ -129,25 +122,6 @@ def connections(system, count):
     return {"p50": told["latencyMs"]["p50"], "p99": told["latencyMs"]["p99"], "cpu": cpu, "rssMiB": rss}
 
 
-def log_size(system, gibibytes):
-    cluster = system.cluster
-    create(cluster, LOG_PARTITIONS, 1)
-    records = gibibytes * (1 << 30) // RECORD_BYTES
-    filled = figures(system.bench("produce", "--topic", "load", "--direct", "--batch-bytes", "512KiB", "--records", records))
-    result = {"fillMbPerSecond": filled["megabytesPerSecond"], "restartSeconds": restart_seconds(cluster, 1)}
-    measure.forget(cluster.directory)
-    read = figures(system.bench("consume", "--topic", "load", "--from", records // LOG_PARTITIONS // 2, "--records", min(records // 4, 1_000_000)))
-    result.update({"firstMs": read["firstRecordMs"], "readMbPerSecond": read["megabytesPerSecond"]})
-    slowly = ("--rate", SLOW_RATE, "--batch-bytes", "10KiB")
-    result["p99"] = produce(system, *slowly, seconds=10)["latencyMs"]["p99"]
-    kept = gibibytes * (1 << 30) // 2
-    result["fullGib"] = measure.disk_bytes(cluster.directory) / MIB / KIB
-    cluster.cli("topics", "alter", "load", "--config", f"retention.bytes={kept // LOG_PARTITIONS}", "--yes")
-    result["p99Retention"] = produce(system, *slowly, warm=0, seconds=15)["latencyMs"]["p99"]
-    result["freedGib"] = measure.disk_bytes(cluster.directory) / MIB / KIB
-    return result
-
-
 @contextlib.contextmanager
 def started(directory, brokers):
     system = Almadia(f"{directory}/cluster", brokers=brokers)
@@ -178,9 +152,6 @@ def measured(args, directory):
             produce(system)
             yield "partitions", count, {"restartSeconds": restart_seconds(system.cluster, 1)}
             system.delete("load")
-    for size in args.gibibytes:
-        with started(directory, 1) as system:
-            yield "gibibytes", size, log_size(system, size)
 
 
 def report(facts, results):
@@ -211,7 +182,7 @@ def main():
     subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
     use_java(args.java)
     with tempfile.TemporaryDirectory(prefix="almadia-scale-") as directory:
-        measure.need_space(directory, 10 + 2 * max(args.gibibytes, default=0))
+        measure.need_space(directory, 10)
         facts = measure.machine(directory)
         results = {part: {} for part in PARTS if getattr(args, part)}
         for part, value, result in measured(args, directory):

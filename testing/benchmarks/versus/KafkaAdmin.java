@@ -18,7 +18,7 @@ final class KafkaAdmin {
    * Runs one action.
    *
    * @param args the client's settings with semicolons, then {@code create TOPIC PARTITIONS
-   *     [NAME=VALUE]}, {@code delete TOPIC} or {@code write TOPIC}
+   *     [NAME=VALUE]}, {@code delete TOPIC}, {@code in-sync TOPIC} or {@code write TOPIC}
    */
   public static void main(String[] args) throws Exception {
     Properties options = new Properties();
@@ -32,6 +32,10 @@ final class KafkaAdmin {
         admin.deleteTopics(List.of(topic)).all().get();
         return;
       }
+      if (action.equals("in-sync")) {
+        awaitInSync(admin, topic);
+        return;
+      }
       if (action.equals("create")) {
         awaitBrokers(admin);
         Map<String, String> configs = new HashMap<>();
@@ -43,6 +47,17 @@ final class KafkaAdmin {
       }
     }
     writeToEachPartition(options, topic);
+  }
+
+  private static void awaitInSync(Admin admin, String topic) throws Exception {
+    for (int tries = 0; tries < 600; tries++) {
+      LockSupport.parkNanos(500_000_000);
+      var described = admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic);
+      if (described.partitions().stream().allMatch(partition -> partition.isr().size() == 3)) {
+        return;
+      }
+    }
+    throw new IllegalStateException("the replicas of " + topic + " are not in sync");
   }
 
   private static void awaitBrokers(Admin admin) throws Exception {

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import java.util.Locale;
+import java.nio.ByteBuffer;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.HdrHistogram.ConcurrentHistogram;
-import org.HdrHistogram.Histogram;
 
 /**
  * Gives a client records at a fixed rate exactly as {@code almadia bench produce --rate} does, and
@@ -15,13 +13,12 @@ import org.HdrHistogram.Histogram;
  * the rate, and counts from when a record was sent: another load, and stalls that nobody sees.
  */
 final class Pacer {
-  private static final long MICROS_MAX = 600_000_000;
   private static final int VALUES = 1000;
 
-  private final Histogram micros = new ConcurrentHistogram(MICROS_MAX, 3);
+  private final Latencies latencies = new Latencies();
 
   /**
-   * Sends all records.
+   * Sends all records. Each value begins with the time at which it was due.
    *
    * @param args topic, records, how many of them do not count, records/s, how many come at once,
    *     and bytes of a record
@@ -49,26 +46,19 @@ final class Pacer {
       }
       boolean counts = i >= uncounted;
       client.accept(
-          values[(int) (i % VALUES)],
+          ByteBuffer.wrap(values[(int) (i % VALUES)]).putLong(due).array(),
           error -> {
             if (error != null) {
               error.printStackTrace();
               Runtime.getRuntime().halt(1);
             } else if (counts) {
-              micros.recordValue(Math.min(MICROS_MAX, (System.nanoTime() - due) / 1000));
+              latencies.recordSince(due);
             }
           });
     }
   }
 
-  /** Prints microseconds: p50, p99, p99.9, max. */
   void print() {
-    System.out.printf(
-        Locale.ROOT,
-        "%d %d %d %d%n",
-        micros.getValueAtPercentile(50),
-        micros.getValueAtPercentile(99),
-        micros.getValueAtPercentile(99.9),
-        micros.getMaxValue());
+    latencies.print();
   }
 }

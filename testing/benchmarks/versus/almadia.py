@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three Almadia brokers with the same face as Kafka's in kafka.py."""
 
+import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -8,10 +10,12 @@ import re
 import ssl
 import subprocess
 import sys
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 from measure import ALMADIA, WARM, Failed  # noqa: E402
 from certificates import Certificates  # noqa: E402
+from cluster import wait_until  # noqa: E402
 from kafka import fetch  # noqa: E402
 from kafka_cluster import KafkaCluster, call_json  # noqa: E402
 from languages import class_path  # noqa: E402
@@ -22,11 +26,18 @@ def figures(client):
     return json.loads(re.search(r"^{.*^}", client.output(), re.MULTILINE | re.DOTALL)[0])
 
 
+@functools.cache
+def compile_clients():
+    fetch()
+    sources = pathlib.Path(__file__).parent.glob("almadia-client/*.java")
+    subprocess.run(["javac", "-proc:none", "-cp", f"{CLASSES}:{class_path()}", "-d", CLASSES, *sources], check=True)
+
+
 class Almadia:
     def __init__(self, directory, prepared=False, command=ALMADIA, jvm_options="", tls=False, brokers=3, variables=None):
         self.cluster = KafkaCluster(directory, count=brokers)
         self.cluster.environments = {b: {**os.environ, "ALMADIA_KAFKA_LISTEN": f"127.0.0.1:{port}", "ALMADIA_JVM_OPTS": jvm_options,
-                                         **(variables or {})}
+                                         "ALMADIA_CDS": os.environ.get("ALMADIA_CDS", "keep"), **(variables or {})}
                                      for b, port in self.cluster.kafka.items()}
         # The directory of the certificates, if all links have TLS.
         self.certs = Certificates(self.cluster).directory if tls else None
@@ -35,7 +46,7 @@ class Almadia:
         self.cluster.commands = dict.fromkeys(self.cluster.ids, command)
         self.directory = self.cluster.directory
         self.prepared = prepared
-        fetch()  # It compiles WarmClient.
+        compile_clients()
         options = "-Dlog4j2.configurationFile=classpath:almadia-cli-log4j2.xml", "-Dio.netty.leakDetection.level=disabled"
         self.clients = self.writer, self.reader = [WarmClient(class_path(), *options) for _ in range(2)]
 
@@ -47,9 +58,6 @@ class Almadia:
     def new_client(self):
         """A JVM with what a program of a user has. Like Kafka's, it has no backend for its log."""
         jars = ":".join(path for path in class_path().split(":") if not re.search("log4j|bouncycastle", path))
-        source = pathlib.Path(__file__).parent / "almadia-client/PacedProducer.java"
-        if not (CLASSES / "PacedProducer.class").exists() or source.stat().st_mtime > (CLASSES / "PacedProducer.class").stat().st_mtime:
-            subprocess.run(["javac", "-proc:none", "-cp", f"{CLASSES}:{jars}", "-d", CLASSES, source], check=True)
         return WarmClient(jars)
 
     def call(self, method, request):
@@ -62,6 +70,16 @@ class Almadia:
     def start(self):
         self.cluster.start()
         self.wait_ready()
+
+    def restart(self, broker, topic):
+        """Returns when the broker has caught up."""
+        def has_caught_up():
+            with contextlib.suppress(OSError):
+                return urllib.request.urlopen(f"http://127.0.0.1:{self.cluster.http[broker]}/health/caught-up", timeout=5).read()
+
+        self.cluster.terminate(broker)
+        self.cluster.start(broker)
+        wait_until(has_caught_up, f"broker {broker} has caught up", 300)
 
     def wait_ready(self):
         self.cluster.wait_ready()
@@ -85,7 +103,7 @@ class Almadia:
     def produce(self, topic, load, records, uncounted=0):
         """Records one by one, as Kafka's tool gives them to its client; with a rate always, as batches form by time then."""
         batch = load["batch"]
-        if "cold" in load:
+        if "cold" in load or "groups" in load:
             self.writer.start("PacedProducer", topic, records, uncounted, load["rate"], 1, load["record"], self.cluster.servers(), batch,
                               load.get("linger", 5))
             return {"rate": load["rate"], **self.writer.latencies()}
@@ -101,6 +119,13 @@ class Almadia:
         rate = told["recordsPerSecond"] if latency["max"] else 0
         return {"rate": rate, "p50": latency["p50"], "p99": latency["p99"], "p99.9": latency["p99.9"], "max": latency["max"],
                 "started": told["startMillis"] / 1000}
+
+    def start_unbatched(self, topic, *args):
+        partitions = self.call("TopicService/ListPartitions", {"topic": topic})["partitions"]
+        return self.writer.start("UnbatchedGrpc", topic, *args, *(self.cluster.public[each["leaderBrokerId"]] for each in partitions))
+
+    def start_groups(self, *args):
+        return self.reader.start("GrpcMember", *args, self.cluster.servers())
 
     def read(self, topic, records):
         """All of it from the start."""

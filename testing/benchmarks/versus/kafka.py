@@ -124,6 +124,12 @@ class KafkaClients:
         return {"rate": float(rate), "p50": float(p50), "p99": float(p99), "p99.9": float(p999), "max": float(longest),
                 "started": producer.last - records / float(rate)}
 
+    def start_unbatched(self, *args):
+        return self.writer.start("UnbatchedKafka", *args, self.servers())
+
+    def start_groups(self, *args):
+        return self.reader.start("KafkaMember", *args, self.servers())
+
     def consumer(self, topic, records, group):
         return self.reader.start(
             "org.apache.kafka.tools.ConsumerPerformance", "--bootstrap-server", self.servers(), "--topic", topic, "--num-records",
@@ -187,10 +193,19 @@ class Kafka(KafkaClients):
                 "log.segment.delete.delay.ms=1000", "group.initial.rebalance.delay.ms=0",
                 *(f"{name}=3600000" for name in PAUSE_TIMEOUTS), *(TUNED_BROKER if self.tuned else []), *self.settings, ""]))
             self.run("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(settings))
-            log = open(self.directory / f"{b}.log", "ab")
-            self.processes.append(subprocess.Popen(self.java(BROKER, "kafka.Kafka", str(settings)), stdout=log, stderr=log))
-            log.close()
+            self.processes.append(self.launch(b))
         self.create("ready", 3, False)
+
+    def launch(self, broker):
+        with open(self.directory / f"{broker}.log", "ab") as log:
+            return subprocess.Popen(self.java(BROKER, "kafka.Kafka", str(self.directory / f"{broker}.properties")), stdout=log, stderr=log)
+
+    def restart(self, broker, topic):
+        """Returns when the broker is in sync again."""
+        self.processes[broker - 1].terminate()
+        self.processes[broker - 1].wait(120)
+        self.processes[broker - 1] = self.launch(broker)
+        self.administer("in-sync", topic)
 
     def wait_ready(self):
         self.administer("write", "ready")

@@ -21,17 +21,18 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 import measure  # noqa: E402
+import restart  # noqa: E402
 from almadia import Almadia  # noqa: E402
 from chart import bars  # noqa: E402
 from kafka import Kafka  # noqa: E402
 from kafka_port import KafkaPort  # noqa: E402
-from measure import KIB, MIB, WARM, median, table  # noqa: E402
-from turns import COMPILER_CPU_MAX, LATENCY_ROUNDS_MORE, LOADS, UNSYNCED, Turns  # noqa: E402
+from measure import KIB, MIB, median, table  # noqa: E402
+from turns import LATENCY_ROUNDS_MORE, LOADS, SUSTAINED_SECONDS, UNSYNCED, Turns  # noqa: E402
 from warm_client import use_java  # noqa: E402
 
 PORT = "almadia-kafka-port"
 TUNED = "kafka-tuned"
-QUICK = ("1KiB-16p-128KiB", "1KiB-1p-128KiB", "cached-16p", "5000/s-16p", "new-jvm-500/s")
+QUICK = ("unbatched-32", "unbatched-1000", "5-groups", "100B-16p-128KiB", "new-jvm-100B", "cached-16p", "sustained")
 TLS = ("1KiB-16p-128KiB", "cached-16p")
 WARM_SECONDS = 300
 QUICK_WARM_SECONDS = 110
@@ -39,56 +40,22 @@ QUICK_WARM_SECONDS = 110
 REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16p", "cached-16p")
 # The report opens with these loads: name, description, figure.
 HEADLINES = (
-    ("1KiB-16p-128KiB", "write to 16 partitions, as fast as possible", "rate"),
-    ("1KiB-1p-128KiB", "write to 1 partition, as fast as possible", "rate"),
-    ("1KiB-1000p-128KiB", "write to 1,000 partitions, as fast as possible", "rate"),
-    ("500/s-1p", "median latency at 500 records/s to 1 partition", "p50"),
-    ("5000/s-16p", "p99 latency at 5,000 records/s to 16 partitions", "p99"),
-    ("cached-16p", "read 16 partitions from the page cache", "rate"),
+    ("unbatched-32", "32 producers that each wait for one record of 200 bytes", "rate"),
+    ("unbatched-1000", "1,000 such producers", "rate"),
+    ("100B-16p-128KiB", "batched records of 100 bytes", "rate"),
+    ("sustained", f"batched records of 1 KiB, for {SUSTAINED_SECONDS} s", "rate"),
+    ("5-groups", "p99 from producer to five groups, at 500 records/s", "p99"),
+    ("cached-16p", "read records of 1 KiB from the page cache", "rate"),
 )
 TITLES = {
+    "unbatched": "Unbatched writes",
+    "sustained": "Sustained writes",
     "produce": "Produce at full speed, acks from a quorum",
     "latency": "Produce at a fixed rate",
     "follow": "Produce at full speed with one tailing consumer",
     "cached": "Read data again, from the page cache",
     "read": "Read old data once, from the disk",
 }
-
-SETTINGS = """\
-- Each system has three brokers on this machine. The systems alternate within each round. The idle one is paused with `SIGSTOP`, because idle
-  brokers also wake up: Kafka's twice a second, for tens of milliseconds soon after their start. Dirty pages are synced before each run,
-  and a topic is replaced when it holds 0.5 GB. So the figures do not show what the disk sustains.
-- Replication factor 3, acks from a quorum (Kafka: `acks=all`, `min.insync.replicas=2`), idempotent producers, no compression, one
-  producer, one consumer.
-- **almadia** syncs each record on a quorum before it acknowledges it, which is its default. **kafka** does not sync, which is its
-  default and what its documentation recommends. **kafka-synced** syncs each append (`flush.messages=1`).
-- **kafka-tuned** has socket buffers of -1 on brokers, replicas and clients, and a `replica.fetch.max.bytes` of 8 MiB.
-  `--quick` runs only this Kafka.
-- **almadia-kafka-port** is the same Almadia cluster, also synced, driven through its Kafka port by the same clients, tools and settings as the tuned Kafka.
-- Kafka uses the JVM options of its start scripts and its default settings, with these exceptions. `batch.size` follows the load. `linger.ms` is 0
-  at fixed rates, except for `5ms`. Deleted topics are removed after a second, consumers join without delay, and a pause changes no
-  leader (`log.segment.delete.delay.ms`, `group.initial.rebalance.delay.ms`, `broker.session.timeout.ms`, `replica.lag.time.max.ms`,
-  `controller.quorum.fetch.timeout.ms`).
-- Kafka's own load tools drive it, except at fixed rates. They read records from a file, since generating them would take most of their time.
-- Almadia's brokers use the defaults of `almadia`. Both systems run on the same Java with both JIT compilers.
-- The load tools of both run in long-lived JVMs with the same options. Each system warms up until its compilers use less than {warm_cpu} % of a core,
-  for at most `--warm` seconds, and again before each load. With `--quick`, a write load gets only one such run.
-  The compilers used {compilers:.0f} % in the median run (`compilerCpu` in `versus.json`).
-- Both clients receive single records and batch them{prepared}.
-- Both clients buffer up to 32 MiB, their default, and linger 5 ms, except at fixed rates without `5ms`. At full speed, latency is mostly time
-  in that buffer, and Kafka reports it in whole milliseconds.
-- At a fixed rate both clients receive evenly spaced records (`tens`: ten every 2 ms), and latency counts from the time a record was due.
-  `PacedKafkaProducer.java` replaces Kafka's tool here, because that tool sends 2 ms bursts and counts from the send.
-- At a fixed rate a thread beside the load syncs a plain file 50 times a second. If that sync stalls, so does every synced write.
-  Each such run first waits until the disk has not stalled for 2.3 s, because a virtual machine's disk stalls after memory was freed.
-- A load named `new-jvm` starts a new client JVM for each run. Its client's processor time includes the start and the compilers.
-- The first {warm} s of each producer's run do not count.
-- `othersCpu` in `versus.json` is the CPU use of the kernel and other programs, in per cent of a core: median {others:.0f}, highest {most:.0f}.
-- The page cache is filled before writes at full speed and reads of old data, as on a broker that has run for a while. On a virtual machine
-  free memory can be slow at its first use, which would count against Kafka.
-- A `cached` load reads the same records again and again, as many groups would. The Kafka port then sends most of them with `sendfile`.
-  A run is repeated if the brokers read more than 1 % of its bytes from the disk, because the kernel may evict the files of a paused system.
-- Old data is evicted from the page cache before each run."""
 
 
 def log_store(directory):
@@ -116,12 +83,12 @@ def headlines(results):
     """The report's opening: a few loads in plain words."""
     def shown(systems, field):
         figures = [median(systems["almadia"], field), median(systems[PORT], field), best_kafka(systems, field)]
-        return [f"{round(figure, -3):,.0f}/s" if field == "rate" else f"{figure:.1f} ms" for figure in figures]
+        return [f"{float(f'{figure:.3g}'):,.0f}/s" if field == "rate" else f"{figure:.1f} ms" for figure in figures]
 
     rows = [[text, *shown(results[load], field)] for load, text, field in HEADLINES if load in results]
     kafka = "The last column has the better of a default and a tuned Kafka" if "kafka" in next(iter(results.values())) else "Kafka is tuned"
     return [f"Three warm brokers and their client share one machine. Almadia syncs every record on a quorum, and Kafka does not sync. {kafka}. "
-            "Records have 1 KiB.", table(["load", "Almadia", "Almadia with Kafka's client", "Kafka"], rows)]
+            "Topics have 16 partitions.", table(["load", "Almadia", "Almadia with Kafka's client", "Kafka"], rows)]
 
 
 def demands(results, ratios):
@@ -135,12 +102,17 @@ def demands(results, ratios):
             rows.append((text.format(load), f"{ratio:.2f}×", f"{'at most' if most else 'at least'} {limit}×",
                          "yes" if (ratio <= limit if most else ratio >= limit) else "**no**"))
 
+    for who, port, unbatched in (("almadia", "", 4), (PORT, "Kafka port: ", 2.5)):
+        demand(port + "{}", "unbatched-32", "rate", unbatched, who=who)
+        demand(port + "{}", "100B-16p-128KiB", "rate", 1.2, who=who)
+        demand(port + "brokers' processor time, {}", "5-groups", "brokerMsPerMb", 1, most=True, who=who)
+        demand(port + "p99 of {}", "5-groups", "p99", 1, most=True, who=who)
+    demand("client's processor time, {}", "100B-16p-128KiB", "clientMsPerMb", 1.1, most=True)
     for load in ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "100B-1p-128KiB", "100B-16p-128KiB", "1KiB-1000p-128KiB"):
-        demand("produce {}, synced, against Kafka unsynced", load, "rate", 1.5)
         demand("brokers' processor time, produce {}", load, "brokerMsPerMb", 1, most=True)
     for load in ("1KiB-1p-16KiB", "1KiB-16p-16KiB"):
         demand("produce {}, against Kafka synced", load, "rate", 3, "kafka-synced")
-    for load in (name for name in results if LOADS[name]["kind"] == "latency"):
+    for load in (name for name in results if LOADS[name]["kind"] == "latency" and "groups" not in LOADS[name]):
         demand("p50 at {}, against Kafka unsynced", load, "p50", 1, most=True)
         demand("p99 at {}, against Kafka unsynced", load, "p99", 0.5, most=True)
     for load in (name for name in results if "cold" in LOADS[name]):
@@ -161,7 +133,7 @@ def demands(results, ratios):
         if LOADS[load]["kind"] == "latency":
             demand("Kafka port: p99 at {}, against Kafka unsynced", load, "p99", 1, most=True, who=PORT)
         else:
-            demand("Kafka port: {}, against Kafka unsynced", load, "rate", 1.5 if LOADS[load]["kind"] == "produce" else 1, who=PORT)
+            demand("Kafka port: {}, against Kafka unsynced", load, "rate", 1, who=PORT)
     if 128 in ratios:
         rows.append(("log store: synced appends of 128 KiB, against a plain file", f"{ratios[128]:.2f}×", "at least 0.6×",
                      "yes" if ratios[128] >= 0.6 else "**no**"))
@@ -175,6 +147,22 @@ def demands(results, ratios):
 def spread(runs, field):
     values = [run[field] for run in runs]
     return f"{min(values):,.0f} – {max(values):,.0f}" if max(values) >= 100 else f"{min(values):.1f} – {max(values):.1f}"
+
+
+def micros(ms_per_mb, load):
+    each = ms_per_mb * load["record"] / 1000
+    return f"{each:,.0f}" if each >= 20 else f"{each:.2f}"
+
+
+def disk_share(runs):
+    """The share of the disk's limit that three replicas of the records took."""
+    return 3 * median(runs, "rate") * KIB / 1e6 / median(runs, "diskMbPerSecond")
+
+
+def disk_shares(systems):
+    runs = [run for each in systems.values() for run in each]
+    return (f"Plain files took {spread(runs, 'diskMbPerSecond')} MB/s just before these runs. The three replicas reached this share of that: "
+            + ", ".join(f"{who} {disk_share(each):.2f}" for who, each in systems.items()) + ".")
 
 
 def load_table(kind, results):
@@ -193,10 +181,11 @@ def load_table(kind, results):
                 row += [f"{median(runs, 'p50'):.1f}", f"{median(runs, 'p99'):.1f}"]
                 row += [*([] if counts else [spread(runs, "p99")]), f"{median(runs, 'max'):.0f}"]
                 row += [] if counts else [f"{median(runs, 'syncMaxMs'):.0f}"]
-            rows.append([*row, *(f"{median(runs, cpu):.1f}" for cpu in ("brokerMsPerMb", "brokerJitMsPerMb", "clientMsPerMb")), ratio])
-    latency = {"produce": ["p50 ms", "p99 ms", "max ms"], "latency": ["p50 ms", "p99 ms", "spread", "max ms", "disk's longest sync, ms"]}.get(kind, [])
+            rows.append([*row, *(micros(median(runs, cpu), LOADS[name]) for cpu in ("brokerMsPerMb", "brokerJitMsPerMb", "clientMsPerMb")), ratio])
+    latency = {**dict.fromkeys(("produce", "unbatched", "sustained"), ["p50 ms", "p99 ms", "max ms"]),
+               "latency": ["p50 ms", "p99 ms", "spread", "max ms", "disk's longest sync, ms"]}.get(kind, [])
     throughput = ["records/s", "spread"] if counts else []
-    return table(["load", "system", *throughput, *latency, "brokers' CPU ms/MB", "of that, compilers", "client's CPU ms/MB",
+    return table(["load", "system", *throughput, *latency, "brokers' CPU", "of that, compilers", "client's CPU",
                   "Almadia / this" + ("" if counts else " (p99)")], rows)
 
 
@@ -230,31 +219,33 @@ def soak_table(results, later):
     return table(["load", "figure", "Almadia before", "Almadia after", "Kafka before", "Kafka after"], rows)
 
 
-def report(facts, results, soak, warm_up, appends, args):
+def report(facts, results, soak, warm_up, appends, args, rolls=None):
     soaked, later = soak
     files = charts(results)
     text = ["# Almadia compared with Kafka", *headlines(results), measure.facts(facts),
             f"Medians of {args.rounds} runs of about {args.seconds} s each, in turns"
             + (". " if args.quick else f"; {args.rounds + LATENCY_ROUNDS_MORE} runs at fixed rates. ") +
-            "A load's name is the size of its records, the number of partitions and the size of batches.",
-            "Profiles and analysis: [performance](../../broker-server/design/performance.md)."]
+            "Processor time is in µs for each record.",
+            "See the [method](../../testing/benchmarks/README.md#comparison-with-kafka) and the "
+            "[profiles](../../broker-server/design/performance.md)."]
     for kind, title in TITLES.items():
         if any(LOADS[load]["kind"] == kind for load in results):
             text += ["## " + title, load_table(kind, results)]
+            text += [disk_shares(results[kind])] if kind == "sustained" else []
             text += ["![latency](latency.svg)"] if kind == "latency" else ["![throughput](throughput.svg)"] if kind == "produce" else []
     if later:
         written = (f"Almadia took {sum(run['records'] for run in soaked) * KIB / 1e9:,.0f} GB more at full speed, in {len(soaked)} runs with "
                    f"{spread(soaked, 'rate')} records/s. " if soaked else "")
         text += [f"## After {args.soak} minutes of load", f"The runs above count as load. {written}Then the same brokers ran these loads "
                  "again. Kafka was paused in between, and shows how much the machine itself varies.", soak_table(results, later)]
+    text += restart.section(rolls) if rolls else []
     text += ["## Cold start", "The load 1KiB-16p-128KiB during the warm-up, in single runs.", cold_table(warm_up)]
     if appends:
         text += ["## Log store compared with a plain file", f"```\n{appends.rstrip()}\n```"]
     others = [run["othersCpu"] for systems in results.values() for runs in systems.values() for run in runs]
     compilers = statistics.median(run["compilerCpu"] for systems in results.values() for runs in systems.values() for run in runs)
-    prepared = "; Almadia's client instead sends prebuilt batches (`--prepared`)" if args.prepared else ""
-    text += ["## Method", SETTINGS.format(prepared=prepared, warm=WARM, others=statistics.median(others), most=max(others),
-                                          warm_cpu=COMPILER_CPU_MAX, compilers=compilers)]
+    text += [f"The JIT compilers took {compilers:.0f} % of a core in the median run. The kernel and other programs took "
+             f"{statistics.median(others):.0f} %, and at most {max(others):.0f} %."]
     runs = {**results, **({"soak": {"almadia": soaked}} if soaked else {}), **{f"{name} after the soak": systems for name, systems in later.items()}}
     return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(runs, indent=1) + "\n", **files}
 
@@ -286,7 +277,7 @@ def main():
     use_java(args.java)
     begun = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="almadia-versus-") as directory:
-        measure.need_space(directory, 20 if args.quick else 50)
+        measure.need_space(directory, 50 if "sustained" in (args.load or LOADS) else 20)
         almadia = Almadia(f"{directory}/almadia", args.prepared, tls=args.tls)
         kafka = Kafka(f"{directory}/tuned", tuned=True, certs=almadia.certs)
         clusters = {"almadia": almadia, TUNED: kafka, **({} if args.quick else {"kafka": Kafka(f"{directory}/kafka")})}
@@ -294,7 +285,7 @@ def main():
         turns = Turns({**compared, "kafka-synced": kafka}, args.rounds, args.seconds, args.quick)
         facts = {**measure.machine(directory), "Kafka": kafka.version(), "links": "TLS" if args.tls else "plain"}
         print(measure.facts(facts), flush=True)
-        soaked, later = [], {}
+        soaked, later, rolls = [], {}, {}
         try:
             for cluster in clusters.values():
                 cluster.start()
@@ -304,17 +295,19 @@ def main():
             for name in args.load or LOADS:
                 results[name] = turns.run(name, LOADS[name], [*compared, *LOADS[name].get("also", ())])
                 print(f"{name} is done after {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
-            if args.soak:
-                if args.out:  # A failed soak must not cost the figures so far.
+                if args.out:  # A later failure must not cost the figures so far.
                     measure.write(args.out, report(facts, results, ([], {}), warm_up, "", args))
+            if args.soak:
                 soaked = turns.soak("almadia", args.soak)
                 later = {name: turns.run(name, LOADS[name], ["almadia", TUNED]) for name in REPEATED if name in results}
+            if "sustained" in results and not args.tls:
+                rolls = {who: restart.roll(turns, who, median(results["sustained"][who], "rate")) for who in ("almadia", TUNED)}
         finally:
             for cluster in clusters.values():
                 cluster.stop()
         ratios, appends = log_store(directory) if args.log_store else ({}, "")
     print(f"took {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
-    files = report(facts, results, (soaked, later), warm_up, appends, args)
+    files = report(facts, results, (soaked, later), warm_up, appends, args, rolls)
     print(files["versus.md"])
     print("Targets, against the better Kafka:", demands(results, ratios), sep="\n\n")
     if args.out:

@@ -27,8 +27,14 @@ UNSYNCED = ("kafka", "kafka-tuned")
 # records: of old data, so many that the start of a client does not count.
 # linger: milliseconds that a batch waits for more records; without it 5, the default of both clients.
 # cold: each run has a new JVM as its client. It takes COLD_SECONDS, and all its records count.
+# connections: producers that each wait for one record.
+# groups: consumer groups at the log's end. The latency is then that from producer to consumer.
 # also: further systems that run this load.
 LOADS: dict[str, Load] = {
+    "unbatched-32": {"kind": "unbatched", "record": 200, "partitions": 16, "connections": 32, "guess": 3_000},
+    "unbatched-1000": {"kind": "unbatched", "record": 200, "partitions": 16, "connections": 1000, "guess": 8_000},
+    "sustained": {"kind": "sustained", "record": KIB, "partitions": 16, "batch": BIG, "guess": 100_000},
+    "5-groups": {"kind": "latency", "record": KIB, "partitions": 16, "batch": SMALL, "rate": 500, "linger": 0, "groups": 5},
     "1KiB-1p-128KiB": {"kind": "produce", "record": KIB, "partitions": 1, "batch": BIG, "guess": 80_000},
     "1KiB-16p-128KiB": {"kind": "produce", "record": KIB, "partitions": 16, "batch": BIG, "guess": 100_000},
     "1KiB-1000p-128KiB": {"kind": "produce", "record": KIB, "partitions": 1000, "batch": BIG, "guess": 60_000},
@@ -50,11 +56,14 @@ LOADS: dict[str, Load] = {
     "old-1p": {"kind": "read", "record": KIB, "partitions": 1, "batch": BIG, "records": 1_000_000},
     "old-16p": {"kind": "read", "record": KIB, "partitions": 16, "batch": BIG, "records": 1_000_000},
     "new-jvm-20000/s": {"kind": "latency", "record": KIB, "partitions": 16, "batch": BIG, "rate": 20_000, "cold": True},
+    "new-jvm-100B": {"kind": "latency", "record": 100, "partitions": 16, "batch": BIG, "rate": 200_000, "cold": True},
     "new-jvm-500/s": {"kind": "latency", "record": KIB, "partitions": 1, "batch": SMALL, "rate": 500, "linger": 0, "cold": True},
 }
 COLD_SECONDS = 10
+# Linux writes dirty pages after 30 s, so Kafka's writes reach the disk too.
+SUSTAINED_SECONDS = 40
 # These kinds of load do not fill the page cache. Freeing that memory stalls the disk, and cached records need the room.
-UNFILLED = ("latency", "cached")
+UNFILLED = ("latency", "cached", "unbatched")
 FIRST = LOADS["1KiB-16p-128KiB"]
 # Both loads have 16 partitions, so they share a topic.
 WARMING = [FIRST, LOADS["5000/s-16p"]]
@@ -173,6 +182,8 @@ class Turns:
         """The longest warm-up before a load. It has at least one run."""
         if load["kind"] == "cached":
             return QUICK_READ_WARM_SECONDS if self.quick else READ_WARM_SECONDS
+        if "connections" in load or "groups" in load or load["record"] < KIB:  # The general warm-up lacks their code.
+            return QUICK_READ_WARM_SECONDS if self.quick else LOAD_WARM_SECONDS
         return 0.01 if self.quick else LOAD_WARM_SECONDS
 
     def soak(self, who: str, minutes: float) -> list[Figures]:
@@ -196,8 +207,10 @@ class Turns:
             return self.in_new_jvm(name, who, load)
         key = who, repr(load)
         rate: float = load["rate"] if "rate" in load else self.rates.get(key, load.get("guess", 0) / 2)
-        seconds = self.seconds + (0 if load["kind"] == "follow" else WARM)
-        result = self.measured(who, load, load.get("records") or int(rate * seconds), self.seconds)
+        counted = SUSTAINED_SECONDS if name == "sustained" else self.seconds
+        seconds = counted + (0 if load["kind"] == "follow" else WARM)
+        limit = {"diskMbPerSecond": measure.disk_limit(self.systems[who].directory)} if name == "sustained" else {}
+        result = self.measured(who, load, load.get("records") or int(rate * seconds), counted) | limit
         # A consumer of the tail would read the topic's earlier records too.
         if self.topic_bytes[who] > TOPIC_BYTES_MAX or load["kind"] == "follow":
             self.delete(who)
@@ -234,14 +247,23 @@ class Turns:
                     compiler_seconds(system.pids() + client_pids), compiler_seconds(system.pids()), wake_ups(system.pids()),
                     disk_reads(system.pids()))
 
+        uncounted = 0 if "cold" in load else records * WARM // (counted_seconds + WARM)
+        if "connections" in load:
+            system.start_unbatched(topic, records, uncounted, load["connections"], load["record"]).wait_for("ready\n")
+        if "groups" in load:
+            system.start_groups(topic, records, uncounted, load["groups"]).wait_for("ready\n")
         watch = measure.SyncWatch(system.directory) if load["kind"] == "latency" else None
         before = clocks()
         if "records" in load:
             result = system.read(topic, records)
         elif load["kind"] == "follow":
             result = system.follow(topic, load, records)
+        elif "connections" in load:
+            result = {**system.writer.latencies(), "rate": float(system.writer.lines[-2])}
         else:
-            result = system.produce(topic, load, records, 0 if "cold" in load else records * WARM // (counted_seconds + WARM))
+            result = system.produce(topic, load, records, uncounted)
+        if "groups" in load:
+            result.update(system.reader.latencies())
         seconds, machine, brokers, clients, compilers, compiled, woken, read = (end - start for start, end in zip(before, clocks()))
         self.busy[tuple(system.pids())] += seconds
         self.topic_bytes[who] += 0 if "records" in load else records * load["record"]
