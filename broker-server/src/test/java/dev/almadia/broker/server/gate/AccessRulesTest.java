@@ -20,7 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -111,20 +113,26 @@ class AccessRulesTest {
   @Test
   void theReferencePageShowsTheRules() throws IOException {
     String page = Files.readString(PAGE);
-    String wanted =
-        page.substring(0, page.indexOf(TABLE_START))
-            + TABLE_START
-            + Protos.publicRpcs().stream()
-                .map(AccessRules::of)
-                .map(AccessRulesTest::rowOf)
-                .collect(Collectors.joining());
+    String wanted = page.substring(0, page.indexOf(TABLE_START)) + TABLE_START + rows();
     if (Boolean.getBoolean("almadia.reference.write")) {
       Files.writeString(PAGE, wanted);
     }
     assertThat(Files.readString(PAGE)).as("run tools/write-reference").isEqualTo(wanted);
   }
 
-  private static String rowOf(AccessRule rule) {
+  /** RPCs with the same rule share a row. */
+  private static String rows() {
+    Map<String, List<String>> rpcs = new LinkedHashMap<>();
+    for (Descriptors.MethodDescriptor rpc : Protos.publicRpcs()) {
+      rpcs.computeIfAbsent(cellsOf(AccessRules.of(rpc)), unused -> new ArrayList<>())
+          .add(rpc.getName());
+    }
+    return rpcs.entrySet().stream()
+        .map(row -> "| %s | %s |\n".formatted(String.join(", ", row.getValue()), row.getKey()))
+        .collect(Collectors.joining());
+  }
+
+  private static String cellsOf(AccessRule rule) {
     String needs =
         rule.clauses().stream()
             .filter(clause -> clause.kind() != AccessRule.Kind.FREE)
@@ -143,11 +151,9 @@ class AccessRulesTest {
                 role -> rule.clauses().stream().allMatch(clause -> passesSimplest(role, clause)))
             .map(Roles::labelOf)
             .toList();
-    return "| %s | %s | %s |\n"
-        .formatted(
-            rule.method().getName(),
-            needs,
-            needs.equals("any principal") ? "none needed" : String.join(", ", roles));
+    return needs
+        + " | "
+        + (needs.equals("any principal") ? "none needed" : String.join(", ", roles));
   }
 
   /** Whether the role passes for a request without optional names and with empty lists. */
