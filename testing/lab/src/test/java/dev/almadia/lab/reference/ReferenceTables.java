@@ -46,6 +46,7 @@ final class ReferenceTables {
     tables.put("findings", findings());
     tables.put("commands", CommandPages.commands());
     tables.put("common options", CommandPages.commonOptions());
+    tables.put("shared options", CommandPages.sharedOptions());
     return tables;
   }
 
@@ -91,14 +92,9 @@ final class ReferenceTables {
   }
 
   private static String brokerMetrics() {
-    StringBuilder out = new StringBuilder(header("Metric", "Unit", "Labels", "Meaning"));
+    StringBuilder out = new StringBuilder(header("Metric", "Labels", "Meaning"));
     for (Metric metric : Metric.values()) {
-      row(
-          out,
-          code(metric.servedName()),
-          metric.unit(),
-          String.join(", ", metric.labels()),
-          metric.description());
+      row(out, code(metric.servedName()), String.join(", ", metric.labels()), metric.description());
     }
     return out.toString();
   }
@@ -132,9 +128,10 @@ final class ReferenceTables {
       out.append("gRPC ")
           .append(code(Status.fromCodeValue(info.getGrpcCode()).getCode().name()))
           .append(" · retry ")
-          .append(code(info.getRetry().name().replace("RETRY_CLASS_", "")))
-          .append(" · write ")
-          .append(code(info.getOutcome()));
+          .append(code(info.getRetry().name().replace("RETRY_CLASS_", "")));
+      if (!info.getOutcome().equals("NOT_APPLIED")) {
+        out.append(" · write ").append(code(info.getOutcome()));
+      }
       if (metadata >= 0) {
         out.append(" · m").append(comment.substring(metadata + 1).replaceFirst("\\.$", ""));
       }
@@ -143,10 +140,21 @@ final class ReferenceTables {
     return out.toString().stripTrailing() + "\n";
   }
 
+  /** A finding that has a recipe links to it, because the recipe has its causes and remedies. */
   private static String findings() {
+    String recipes = read(Path.of("../..", "docs", "alerts.md"));
     StringBuilder out = new StringBuilder();
     for (String code : Explanations.all().keySet()) {
-      if (Reasons.find(code).isEmpty()) {
+      if (Reasons.find(code).isPresent()) {
+        continue;
+      }
+      if (recipes.contains("\n## " + code + "\n")) {
+        out.append("### ")
+            .append(code)
+            .append("\n\nSee its [recipe](alerts.md#")
+            .append(code.toLowerCase(Locale.ROOT))
+            .append(").\n\n");
+      } else {
         explain(out, code);
       }
     }
@@ -168,17 +176,20 @@ final class ReferenceTables {
   /** Comments of the fields and values of a proto file, each on one line. */
   private static Map<String, String> comments(String file) {
     Map<String, String> comments = new LinkedHashMap<>();
+    Matcher matcher = COMMENTED.matcher(read(PROTOS.resolve(file)));
+    while (matcher.find()) {
+      comments.put(
+          matcher.group(2), matcher.group(1).replaceAll("\\s*// ", " ").replace('\n', ' ').strip());
+    }
+    return comments;
+  }
+
+  private static String read(Path file) {
     try {
-      Matcher matcher = COMMENTED.matcher(Files.readString(PROTOS.resolve(file)));
-      while (matcher.find()) {
-        comments.put(
-            matcher.group(2),
-            matcher.group(1).replaceAll("\\s*// ", " ").replace('\n', ' ').strip());
-      }
+      return Files.readString(file);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return comments;
   }
 
   static String header(String... titles) {
