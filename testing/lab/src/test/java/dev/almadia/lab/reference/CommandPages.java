@@ -22,6 +22,9 @@ final class CommandPages {
   /** An option that so many commands have stands in the table of shared options. */
   private static final int SHARED_COMMANDS_MIN = 5;
 
+  /** The commands that measure and test brokers leave their options to their help. */
+  private static final String TEST_COMMANDS = "almadia (bench|verify|chaos|simulate)";
+
   private static final List<Option> COMMON =
       CommandSpec.forAnnotatedObject(new GlobalOptions(Console.ofProcess())).options().stream()
           .map(Option::of)
@@ -63,7 +66,11 @@ final class CommandPages {
       if (command.subcommands().isEmpty()) {
         addExamples(out, command);
       }
-      addOptions(out, command, references);
+      if (!name.matches(TEST_COMMANDS + ".*")) {
+        addOptions(out, command, references);
+      } else if (name.matches(TEST_COMMANDS)) {
+        out.append("`--help` lists the options.\n\n");
+      }
     }
     return out.toString().stripTrailing() + "\n";
   }
