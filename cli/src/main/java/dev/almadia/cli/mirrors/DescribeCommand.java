@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
     name = "describe",
     description = {
       "Show the state and the lag of a mirror's topics.",
-      "BEHIND counts offsets. The topic has all that the source had BY ago."
+      "BEHIND is the lag in offsets, and BY the lag in time."
     },
     footer = {
       "  almadia mirrors describe old",

@@ -72,14 +72,14 @@ public final class MirrorsCommand {
         paramLabel = "PATTERN",
         split = ",",
         description =
-            "Names, or patterns with * and ?; a leading ! excludes (at first: all but __*)")
+            "Names, or patterns with * and ?; a leading ! excludes (default of a new mirror: all but __*)")
     private List<String> topics = new ArrayList<>();
 
     @Option(
         names = "--rate",
         paramLabel = "SIZE",
         converter = Units.SizeConverter.class,
-        description = "Most bytes per second for each broker (at first: 100MiB)")
+        description = "Most bytes per second for each broker (default of a new mirror: 100MiB)")
     private @Nullable Long rate;
 
     @Option(

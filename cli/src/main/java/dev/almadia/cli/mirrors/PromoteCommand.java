@@ -127,7 +127,7 @@ final class PromoteCommand extends MirrorCommand {
     if (topic.getLagRecords() == 0
         && !admin.getTopic(name).getConfig().getMirroredFrom().getForced()) {
       return text
-          + " Each partition ends where the source ended, and that was quiet for 5s. The offsets of "
+          + " Each partition ends where the source ended, which had no writes for 5s. The offsets of "
           + Units.count(topic.getGroups(), "group")
           + " are copied.\n";
     }

@@ -53,6 +53,7 @@ final class DoctorChecks {
     for (String name : List.of("clocks", "disks", "zones", "metadata")) {
       check(name, summary(name));
     }
+    warnOfNotes(Set.of("RESTORE_COPYING"));
     check("partitions", Optional.of(Units.count(facts.cluster().getPartitions(), "partition")));
     check("leaders", summary("leaders"));
     check("operations", summary("operations"));
@@ -61,6 +62,7 @@ final class DoctorChecks {
         check(area.getName(), summary(area.getName()));
       }
     }
+    warnOfNotes(Set.of("NO_BACKUP"));
     check("settings", Optional.of("as reported by the brokers"));
     return new DoctorReport(
         checks, all, advisories(), brokers.size(), facts.cluster().getPartitions());
@@ -215,13 +217,16 @@ final class DoctorChecks {
 
   /** What an upgrade has left to do is a note to the brokers, and a warning to the doctor. */
   private Optional<String> versionsNote() {
+    warnOfNotes(Set.of("UPGRADE_UNFINISHED", "COMPACTION_OFF"));
+    List<String> versions = brokers.stream().map(Broker::getVersion).distinct().toList();
+    return versions.size() == 1 ? Optional.of("all run " + versions.get(0)) : summary("versions");
+  }
+
+  private void warnOfNotes(Set<String> codes) {
     for (Finding note : facts.health().getNotesList()) {
-      if (Set.of("UPGRADE_UNFINISHED", "COMPACTION_OFF", "RESTORE_COPYING", "NO_BACKUP")
-          .contains(note.getCode())) {
+      if (codes.contains(note.getCode())) {
         warn(note.getCode(), note.getResource(), note.getMessage(), note.getHint());
       }
     }
-    List<String> versions = brokers.stream().map(Broker::getVersion).distinct().toList();
-    return versions.size() == 1 ? Optional.of("all run " + versions.get(0)) : summary("versions");
   }
 }

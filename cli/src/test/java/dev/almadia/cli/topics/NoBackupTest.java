@@ -59,7 +59,9 @@ class NoBackupTest {
       assertThat(run("topics create clicks --config tiering=on").succeeds().err())
           .contains(WARNING);
       assertThat(run("topics describe orders").succeeds().out()).contains(WARNING);
-      assertThat(run("doctor").out()).contains("NO_BACKUP", WARNING);
+      assertThat(run("doctor").out())
+          .contains("NO_BACKUP", WARNING)
+          .containsPattern("versions.*all run");
     } finally {
       broker.kill();
     }

@@ -154,6 +154,19 @@ class ManualTest {
   private void assertHelp(CommandLine command) {
     String help = command.getUsageMessage();
     assertThat(help).as(command.getCommandSpec().qualifiedName()).startsWith("Examples:");
+    // The reference leaves out the examples of a group of commands.
+    if (!command.getSubcommands().isEmpty()) {
+      for (String example : command.getCommandSpec().usageMessage().footer()) {
+        commandsOf(example)
+            .forEach(
+                words ->
+                    command
+                        .getCommandSpec()
+                        .root()
+                        .commandLine()
+                        .parseArgs(words.toArray(String[]::new)));
+      }
+    }
     command.getSubcommands().values().forEach(this::assertHelp);
   }
 }
