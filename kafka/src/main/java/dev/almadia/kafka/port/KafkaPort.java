@@ -11,6 +11,8 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.EnumMap;
@@ -62,11 +64,13 @@ public final class KafkaPort implements KafkaModule.Port {
     memory = new PortMemory(limits.heldBytesMax());
     largeRequests = new LargeRequests(limits.heldBytesMax());
     apis = new ApiTable(List.of(), host);
-    loops = new EventLoops(EventLoops.countPerPort(), threadName, EventLoops.fastestIo());
+    // Epoll would read a closed connection to its end at once, and drop its waiting writes with
+    // acks=0.
+    loops = new EventLoops(EventLoops.countPerPort(), threadName, NioIoHandler.newFactory());
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops)
-            .channel(EventLoops.fastestServerChannel())
+            .channel(NioServerSocketChannel.class)
             .option(ChannelOption.SO_BACKLOG, BACKLOG)
             .option(ChannelOption.AUTO_READ, false)
             .childOption(ChannelOption.SO_KEEPALIVE, true)

@@ -4,13 +4,7 @@ package dev.almadia.broker.transport.grpc;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.ServerChannel;
 import io.netty.channel.SingleThreadIoEventLoop;
-import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollServerSocketChannel;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -32,16 +26,6 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
    */
   public static int countPerPort() {
     return Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-  }
-
-  /** Epoll where its library loads, because it needs fewer system calls than the JDK's selector. */
-  public static IoHandlerFactory fastestIo() {
-    return Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-  }
-
-  /** The listening socket that goes with {@link #fastestIo}. */
-  public static Class<? extends ServerChannel> fastestServerChannel() {
-    return Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
   }
 
   @Override

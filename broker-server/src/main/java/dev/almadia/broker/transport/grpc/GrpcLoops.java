@@ -7,7 +7,11 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoop;
 import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcLoops implements AutoCloseable {
   private static final int CLOSE_MS = 1_000;
 
+  private final boolean isEpoll = Epoll.isAvailable();
   private final int count;
   private final EventLoops loops;
   private final List<ManagedChannel> channels = new ArrayList<>();
@@ -30,7 +35,9 @@ public final class GrpcLoops implements AutoCloseable {
   /** Each thread starts with its first task. */
   public GrpcLoops(String threadName, int count) {
     this.count = count;
-    loops = new EventLoops(count, threadName, EventLoops.fastestIo());
+    loops =
+        new EventLoops(
+            count, threadName, isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   }
 
   /** The loop of all connections; null if there are several loops. */
@@ -42,7 +49,7 @@ public final class GrpcLoops implements AutoCloseable {
     return server
         .bossEventLoopGroup(loops)
         .workerEventLoopGroup(loops)
-        .channelType(EventLoops.fastestServerChannel());
+        .channelType(isEpoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
   }
 
   /** Opens a channel on these loops. It ends with them at the latest. */
@@ -50,7 +57,7 @@ public final class GrpcLoops implements AutoCloseable {
     ManagedChannel channel =
         builder
             .eventLoopGroup(loops)
-            .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
+            .channelType(isEpoll ? EpollSocketChannel.class : NioSocketChannel.class)
             .build();
     if (closed) {
       return channel.shutdownNow();
