@@ -83,7 +83,7 @@ public record QueueCall(Call call, String queue, PartitionId partition, Content 
   public record Redrive(long offset, Result result) implements Content {}
 
   /**
-   * The figures of a partition whose offsets have no gaps.
+   * The figures of a partition.
    *
    * @param isLast the workers had the time to finish all records, and the history has all outputs
    *     and dead letters

@@ -2,7 +2,10 @@
 package dev.almadia.history.check;
 
 import dev.almadia.history.History;
+import dev.almadia.history.PartitionId;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
 
 /** Runs all checkers on a history. Immutable; any thread. */
 public final class Checks {
@@ -27,9 +30,7 @@ public final class Checks {
               new TransactionAtomicity(),
               new TransactionOrder(),
               new TransactionPositions(),
-              QueueDeliveries::check,
-              QueueEndings::check,
-              new QueueFigures()));
+              Checks::checkQueues));
 
   private final List<Checker> checkers;
 
@@ -49,5 +50,24 @@ public final class Checks {
       checker.check(evidence, findings);
     }
     return findings.all();
+  }
+
+  /**
+   * Checks only the queues, on topics whose writers are not in the history.
+   *
+   * @param gaps the offsets of a partition that have no record in the end
+   */
+  public static List<Anomaly> ofQueues(History history, Function<PartitionId, Set<Long>> gaps) {
+    Evidence evidence = new Evidence(history);
+    evidence.partitions().forEach(partition -> partition.gaps = gaps.apply(partition.id));
+    Findings findings = new Findings();
+    checkQueues(evidence, findings);
+    return findings.all();
+  }
+
+  private static void checkQueues(Evidence evidence, Findings findings) {
+    QueueDeliveries.check(evidence, findings);
+    QueueEndings.check(evidence, findings);
+    new QueueFigures().check(evidence, findings);
   }
 }

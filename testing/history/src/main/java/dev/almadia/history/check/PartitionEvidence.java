@@ -12,6 +12,7 @@ import dev.almadia.history.Seen;
 import dev.almadia.history.Value;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** All operations on one partition. Filled by {@link Evidence}, then read-only. */
@@ -50,6 +51,9 @@ final class PartitionEvidence {
 
   /** An acknowledgement here may be taken back by a power loss, so little can be demanded. */
   boolean buffered;
+
+  /** The offsets without a record in the end: markers, and aborted or compacted records. */
+  Set<Long> gaps = Set.of();
 
   PartitionEvidence(PartitionId id) {
     this.id = id;

@@ -93,7 +93,7 @@ record QueueEndings(QueueEvidence queue, QueueEvidence.Report last, Findings fin
       long endings =
           job.deadLetters.size()
               + job.count(one -> one.outputs > 0 || one.mayHaveDone(Action.ACCEPT));
-      if (endings >= openings) {
+      if (endings >= openings || queue.partition.gaps.contains(offset)) {
         continue;
       }
       if (offset < queue.partition.trimmableBefore && lost > 0) {

@@ -73,7 +73,8 @@ final class QueueFigures implements Checker {
               + totals.lost();
       Frontier.Fact end = known.before(report.call().invokedNanos());
       String flaw;
-      if (!redrives.allow(counted - records, report.call())) {
+      if (LongStream.rangeClosed(0, skippedMax(queue, figures))
+          .noneMatch(skipped -> redrives.allow(counted + skipped - records, report.call()))) {
         flaw =
             "do not add up to " + records + " records and " + redrives.least + " certain redrives";
       } else if (!accepts.allow(totals.accepted(), report.call())) {
@@ -91,5 +92,14 @@ final class QueueFigures implements Checker {
           queue + ": " + figures + " of " + report.call() + " " + flaw,
           report.call().id());
     }
+  }
+
+  /** No total counts an offset that the queue finds empty, at first or after a redrive. */
+  private static long skippedMax(QueueEvidence queue, Figures figures) {
+    return queue.partition.gaps.stream()
+        .filter(offset -> offset >= queue.settings().startOffset() && offset < figures.endOffset())
+        .mapToLong(
+            offset -> 1L + queue.jobs.getOrDefault(offset, new QueueEvidence.Job()).redrives.size())
+        .sum();
   }
 }
