@@ -58,6 +58,7 @@ public final class RecordLedger {
 
   private final List<String> decisions = new ArrayList<>();
   private @Nullable String openedLate;
+  private boolean hasReleases;
 
   /** The records of a batch of any form. */
   public static List<Placed> recordsOf(StoredBatches.Stored batch) {
@@ -103,6 +104,7 @@ public final class RecordLedger {
     } else if (!batch.transaction().isRelease()) {
       recordsOf(batch).forEach(one -> add(one.record(), batch));
     } else {
+      hasReleases = true;
       for (DecisionPart part : batch.transaction().release().getPartsList()) {
         for (StagedRange range : part.getRangesList()) {
           Objects.requireNonNull(staged.get(range.getIndex()))
@@ -166,6 +168,11 @@ public final class RecordLedger {
     return abortedBy.getOrDefault(markerOffset, List.of());
   }
 
+  /** Whether a gRPC transaction has committed records here. */
+  public boolean hasReleases() {
+    return hasReleases;
+  }
+
   /** The transaction of each marker that a coordinator has sent. */
   public List<String> decisions() {
     return decisions;
@@ -202,6 +209,29 @@ public final class RecordLedger {
 
   public boolean isRemoved(long offset) {
     return removed.get((int) offset);
+  }
+
+  /** Whether a reader of committed records gets a record at this offset, unless it is trimmed. */
+  public boolean isReadable(long offset) {
+    return !isRemoved(offset) && fateOf(offset) == Fate.COMMITTED;
+  }
+
+  /** Appends a restored record, with the fate that it has in its source. */
+  void adopt(Placed one, Fate fate) {
+    skipTo(one.offset());
+    if (fate == Fate.COMMITTED) {
+      index(one.record(), one.offset());
+    }
+    fates.put(one.offset(), fate);
+    records.add(one);
+  }
+
+  /** The offsets of a gap count as removed from the start. */
+  void skipTo(long offset) {
+    while (endOffset() < offset) {
+      remove(endOffset());
+      records.add(new Placed(endOffset(), 0, Record.getDefaultInstance()));
+    }
   }
 
   void remove(long offset) {

@@ -4,6 +4,7 @@ package dev.almadia.simulation.check;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.internal.v1.Adoption;
 import dev.almadia.internal.v1.CompactionState;
 import dev.almadia.internal.v1.MirrorStamp;
 import dev.almadia.internal.v1.PartitionControl;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the committed entries of one partition with a list of segments of its own, and checks
@@ -37,11 +39,13 @@ import java.util.stream.LongStream;
 public final class SegmentLedger {
   private final Violations violations;
   private final long groupId;
+  private final SegmentChecks.@Nullable Restores restores;
   private final RecordLedger records = new RecordLedger();
 
   /** By end offset. */
   private final NavigableMap<Long, Segment> listed = new TreeMap<>();
 
+  private final Set<String> everListed = new HashSet<>();
   private final Map<String, byte[]> contents = new HashMap<>();
 
   /** The brokers that have ever finished each file. A lost disk is no fault of theirs. */
@@ -54,8 +58,8 @@ public final class SegmentLedger {
   private final Set<String> objects = new HashSet<>();
 
   /**
-   * The records of a restored partition are not in its log. A reader compares them with their
-   * source.
+   * The records of a restored partition are not in its log. Unless restores are followed, only a
+   * reader compares them with their source.
    */
   private boolean isRestored;
 
@@ -64,8 +68,11 @@ public final class SegmentLedger {
   private long version;
   private long startOffset;
   private boolean mayBeCompacted;
+  private boolean wasCompacted;
+  private Adoption adoption = Adoption.getDefaultInstance();
 
-  SegmentLedger(Violations violations, long groupId) {
+  SegmentLedger(Violations violations, long groupId, SegmentChecks.@Nullable Restores restores) {
+    this.restores = restores;
     this.violations = violations;
     this.groupId = groupId;
   }
@@ -85,6 +92,16 @@ public final class SegmentLedger {
 
   public Collection<Segment> segments() {
     return listed.values();
+  }
+
+  /** Whether a pass has removed a record. */
+  public boolean wasCompacted() {
+    return wasCompacted;
+  }
+
+  /** The last step of its restore, if restores are followed. */
+  public Adoption adoption() {
+    return adoption;
   }
 
   /** The topic has compaction on. */
@@ -164,8 +181,11 @@ public final class SegmentLedger {
     if (control.hasSegments()) {
       SegmentChange change = control.getSegments();
       if (change.hasAdoption()) {
-        isRestored = true;
-        return;
+        if (restores == null) {
+          isRestored = true;
+          return;
+        }
+        adopt(change.getAdoption(), restores);
       }
       if (change.getVersion() != version) {
         broken(
@@ -173,7 +193,10 @@ public final class SegmentLedger {
             "a change is made for the list that it changes",
             "version " + change.getVersion() + " meets " + version);
       }
-      if (change.hasSegment()) {
+      if (change.hasSegment() && isMark(change.getSegment())) {
+        checkUploaded(change.getSegment().getName());
+        listed.replace(change.getSegment().getEndOffset(), change.getSegment());
+      } else if (change.hasSegment()) {
         checkStored(change.getSegment(), entry);
         list(change);
       }
@@ -182,6 +205,37 @@ public final class SegmentLedger {
       version++;
       checkMark();
     }
+  }
+
+  /**
+   * Behind a restored segment that is not copied yet, a segment is marked as uploaded by listing it
+   * again.
+   */
+  private boolean isMark(Segment segment) {
+    return adoption.getLast() && segment.getUploaded() && everListed.contains(segment.getName());
+  }
+
+  private void adopt(Adoption step, SegmentChecks.Restores from) {
+    RecordLedger source = from.sourceOf(groupId).records();
+    for (Segment segment : step.getSegmentsList()) {
+      for (RecordLedger.Placed one : recordsOf(segment, from.object(segment.getSource()))) {
+        if (one.offset() >= source.stableEnd() || !one.equals(source.at(one.offset()))) {
+          broken("G4", "a restore brings back only its source's records", "offset " + one.offset());
+        }
+        records.adopt(one, source.fateOf(one.offset()));
+      }
+      objects.add(segment.getName());
+      listed.put(segment.getEndOffset(), segment);
+      everListed.add(segment.getName());
+    }
+    records.skipTo(step.getEndOffset());
+    trim(step.getStartOffset());
+    adoption = step;
+  }
+
+  private static List<RecordLedger.Placed> recordsOf(Segment segment, byte[] file) {
+    return RecordLedger.recordsOf(
+        segment, (at, length) -> Arrays.copyOfRange(file, (int) at, (int) at + length));
   }
 
   private long endOffset() {
@@ -282,10 +336,9 @@ public final class SegmentLedger {
     }
     listed.subMap(segment.getFirstOffset(), false, segment.getEndOffset(), true).clear();
     listed.put(segment.getEndOffset(), segment);
+    everListed.add(segment.getName());
     Set<Long> kept = new HashSet<>();
-    for (RecordLedger.Placed one :
-        RecordLedger.recordsOf(
-            segment, (at, length) -> Arrays.copyOfRange(file, (int) at, (int) at + length))) {
+    for (RecordLedger.Placed one : recordsOf(segment, file)) {
       kept.add(one.offset());
       if (one.offset() >= records.endOffset()
           || !one.equals(records.at(one.offset()))
@@ -302,6 +355,7 @@ public final class SegmentLedger {
             .boxed()
             .toList();
     gone.forEach(records::remove);
+    wasCompacted |= gone.stream().anyMatch(offset -> offset >= startOffset);
     gone.stream()
         .filter(offset -> offset >= startOffset)
         .forEach(offset -> checkRemoved(records.at(offset), change));

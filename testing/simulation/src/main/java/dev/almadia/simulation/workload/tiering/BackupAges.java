@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.tiering;
 
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.log.PartitionSegments;
 import dev.almadia.broker.server.RunningBroker;
@@ -64,7 +65,7 @@ final class BackupAges {
           || view == null
           || !broker.isRunning()
           || !view.leadsIn(replica.appliedTerm())
-          || running.image().partitionOf(groupId) == null
+          || !isTiered(running)
           || running.isStopping()) {
         tenures.remove(broker.id());
       } else {
@@ -106,5 +107,10 @@ final class BackupAges {
               groupId,
               knownMillis));
     }
+  }
+
+  private boolean isTiered(RunningBroker running) {
+    var placed = running.image().partitionOf(groupId);
+    return placed != null && TopicTiering.isOn(placed.topic().config());
   }
 }

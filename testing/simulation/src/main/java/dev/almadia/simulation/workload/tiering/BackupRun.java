@@ -2,6 +2,7 @@
 package dev.almadia.simulation.workload.tiering;
 
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.log.PartitionSegments;
@@ -161,7 +162,8 @@ public final class BackupRun {
     for (long groupId : backup.groups()) {
       long endOffset = cluster.world().invariants().committedOffset(groupId);
       PartitionOfTopic placed = Objects.requireNonNull(cluster.image().partitionOf(groupId));
-      if (placed.topic().config().hasRestoredFrom() && !backup.isAdopted(groupId)) {
+      if (TopicTiering.adopts(placed.topic().config(), placed.partition().partition())
+          && !backup.isAdopted(groupId)) {
         return Optional.of("group " + groupId + " is not restored");
       }
       if (Math.max(backup.savedEnd(groupId), startOf(groupId)) < endOffset) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.tiering;
 
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.simulation.cluster.SimBucket;
 import dev.almadia.simulation.cluster.SimCluster;
@@ -102,7 +103,7 @@ final class StoreFaults {
         cluster.image().partitionsByRaftGroup().values().stream()
             .anyMatch(
                 placed ->
-                    placed.topic().config().hasRestoredFrom()
+                    TopicTiering.adopts(placed.topic().config(), placed.partition().partition())
                         && !backup.isAdopted(placed.partition().raftGroupId()));
     if (!isRestoring) {
       harmDocument(
