@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload;
 
+import dev.almadia.simulation.cluster.SimCertificates;
 import dev.almadia.simulation.kernel.EventLoop;
 import dev.almadia.simulation.kernel.SimProcess;
 import dev.almadia.simulation.kernel.SimRandom;
@@ -26,6 +27,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Caller {
   private static final double STAYS = 0.9;
+  private static final long HOLD_MILLIS = 200;
 
   /** Clocks are wrong by less than the rest of the time. */
   private static final double NEARLY_OVER = 0.9;
@@ -49,6 +52,8 @@ public final class Caller {
   private final SortedMap<Integer, ManagedChannel> channels = new TreeMap<>();
   private final PiecesWriter pieces;
   private int broker;
+  private BooleanSupplier isHeld = () -> false;
+  private @Nullable Metadata ownCredentials;
 
   public Caller(ClientWorld world, SimProcess process) {
     this.world = world;
@@ -85,6 +90,24 @@ public final class Caller {
     return world;
   }
 
+  /** Unary calls are not sent while this holds. */
+  void holdWhile(BooleanSupplier holds) {
+    isHeld = holds;
+  }
+
+  boolean isHeld() {
+    return isHeld.getAsBoolean();
+  }
+
+  /** Makes this client the administrator, if the simulated cluster has security. */
+  public Caller asAdmin() {
+    if (world.credentials() != null) {
+      ownCredentials = new Metadata();
+      ownCredentials.put(SimCertificates.HEADER, SimCertificates.ADMIN);
+    }
+    return this;
+  }
+
   /** A broker to ask: mostly the one that served before. */
   public int broker() {
     if (!random().chance(STAYS)) {
@@ -114,7 +137,7 @@ public final class Caller {
       // gRPC pauses for up to two minutes; a good client has a back-off of its own.
       known.resetConnectBackoff();
     }
-    Metadata credentials = world.credentials();
+    Metadata credentials = ownCredentials == null ? world.credentials() : ownCredentials;
     return credentials == null
         ? ClientInterceptors.intercept(known, pieces)
         : ClientInterceptors.intercept(
@@ -143,6 +166,10 @@ public final class Caller {
       BiConsumer<S, StreamObserver<R>> invoke,
       Consumer<R> got,
       Consumer<CallError> failed) {
+    if (isHeld()) {
+      process.afterMillis(HOLD_MILLIS, () -> call(ask, stub, invoke, got, failed));
+      return;
+    }
     Sent sent = new Sent();
     S ready =
         stub.apply(ClientInterceptors.intercept(channel(ask.broker()), sent))

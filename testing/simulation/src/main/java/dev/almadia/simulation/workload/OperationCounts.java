@@ -7,6 +7,9 @@ import java.util.TreeMap;
 
 /** Counts operations by kind and outcome, such as {@code produce applied}. */
 public final class OperationCounts {
+  /** The kind that counts topics with two features. These are no operations. */
+  public static final String PAIR = "pair";
+
   private final SortedMap<String, Long> counts = new TreeMap<>();
 
   public void add(String kind, String outcome) {

@@ -24,7 +24,9 @@ public final class Pace {
 
   private void turn() {
     if (!caller.world().isStopping()) {
-      step.run();
+      if (!caller.isHeld()) {
+        step.run();
+      }
       start();
     }
   }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.compaction;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.simulation.cluster.SimCluster;
@@ -12,7 +12,9 @@ import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.ClientWorld;
 import dev.almadia.simulation.workload.Pace;
+import dev.almadia.simulation.workload.Trait;
 import dev.almadia.simulation.workload.Workload;
+import dev.almadia.simulation.workload.WorkloadTopic;
 import dev.almadia.v1.CompactPartitionRequest;
 import dev.almadia.v1.Compaction;
 import dev.almadia.v1.ConsumerServiceGrpc;
@@ -46,6 +48,7 @@ public final class CompactionWorkload implements Workload {
 
   private static final long RETRY_MILLIS = 100;
 
+  private final WorkloadTopic topic;
   private final SimCluster cluster;
   private final ClientWorld world;
   private final Caller caller;
@@ -57,20 +60,33 @@ public final class CompactionWorkload implements Workload {
   private final boolean isTiered;
   private @Nullable Tiers tiers;
 
-  private CompactionWorkload(ClientWorld world, SimCluster cluster, boolean isTiered) {
-    this.cluster = cluster;
-    this.world = world;
-    this.caller = world.newCaller();
+  private CompactionWorkload(WorkloadTopic topic, boolean isTiered) {
+    this.topic = topic;
+    this.cluster = topic.cluster();
+    this.world = topic.world();
+    this.caller = topic.newCaller();
     this.random = caller.random();
-    this.config =
-        TopicConfig.newBuilder()
-            .setCompaction(Compaction.COMPACTION_ON)
-            .setCompactionMinAgeMs(random.pick(List.of(0L, 0L, 500L)))
-            .setCompactionMaxAgeMs(random.pick(List.of(1_000L, 3_000L, 60_000L)))
-            .setCompactionDeletesMs(random.pick(List.of(0L, 0L, 2_000L)))
-            .setRetentionRecords(random.pick(List.of(-1L, -1L, -1L, 100L)))
-            .build();
+    this.config = drawConfig(random);
     this.isTiered = isTiered;
+  }
+
+  /** The settings of a compacted topic with short times. */
+  public static TopicConfig drawConfig(SimRandom random) {
+    return TopicConfig.newBuilder()
+        .setCompaction(Compaction.COMPACTION_ON)
+        .setCompactionMinAgeMs(random.pick(List.of(0L, 0L, 500L)))
+        .setCompactionMaxAgeMs(random.pick(List.of(1_000L, 3_000L, 60_000L)))
+        .setCompactionDeletesMs(random.pick(List.of(0L, 0L, 2_000L)))
+        .setRetentionRecords(random.pick(List.of(-1L, -1L, -1L, 100L)))
+        .build();
+  }
+
+  /** Starts the clients on a shared topic, which need not be compacted. */
+  public static Workload join(WorkloadTopic topic, boolean flipsBits) {
+    CompactionWorkload workload = new CompactionWorkload(topic, false);
+    workload.startClients(flipsBits);
+    new Pace(workload.caller, 500, workload::addTables).start();
+    return workload;
   }
 
   /**
@@ -81,7 +97,8 @@ public final class CompactionWorkload implements Workload {
   public static @Nullable Workload start(
       ClientWorld world, @Nullable SimCluster cluster, boolean flipsBits, boolean isTiered) {
     CompactionWorkload workload =
-        new CompactionWorkload(world, Objects.requireNonNull(cluster), isTiered);
+        new CompactionWorkload(
+            WorkloadTopic.own(world, Objects.requireNonNull(cluster), Table.TOPIC), isTiered);
     workload.create();
     if (!workload.await(
         "a new cluster creates a topic", () -> cluster.image().topic(Table.TOPIC) != null)) {
@@ -92,47 +109,48 @@ public final class CompactionWorkload implements Workload {
   }
 
   private void create() {
-    Topic.Builder topic =
+    Topic.Builder wanted =
         Topic.newBuilder()
-            .setTopic(Table.TOPIC)
+            .setTopic(topic.name())
             .setPartitions(random.pick(List.of(1, 1, 2)))
             .setConfig(config);
-    topic.setReplicationFactor(cluster.deployed().size() == 4 ? 3 : cluster.deployed().size());
+    wanted.setReplicationFactor(cluster.deployed().size() == 4 ? 3 : cluster.deployed().size());
     if (random.chance(0.2)) {
       // The operator switches it on later, for segments without a key index.
-      topic.getConfigBuilder().clearCompaction();
+      wanted.getConfigBuilder().clearCompaction();
     }
     if (isTiered) {
-      topic.getConfigBuilder().mergeFrom(Tiers.config(random));
+      wanted.getConfigBuilder().mergeFrom(Tiers.config(random));
     }
-    if (cluster.image().topic(Table.TOPIC) == null) {
+    if (cluster.image().topic(topic.name()) == null) {
       caller.call(
           TopicServiceGrpc.getCreateTopicMethod(),
-          CreateTopicRequest.newBuilder().setTopic(topic).build(),
+          CreateTopicRequest.newBuilder().setTopic(wanted).build(),
           Table.ask(caller, "CreateTopic"),
           made -> {},
           problem -> caller.process().afterMillis(RETRY_MILLIS, this::create));
     }
   }
 
-  private TopicImage topic() {
-    return Objects.requireNonNull(cluster.image().topic(Table.TOPIC));
+  private void addTables() {
+    int begun = readers.size();
+    for (PartitionImage partition : Iterables.skip(topic.image().partitions(), tables.size())) {
+      Table table = new Table(topic, partition, random.pick(List.of(1, 4, 12, 60)));
+      tables.add(table);
+      new TableWriter(topic.newCaller(), table).start();
+      readers.add(
+          new TableReader(topic.newCaller(), table, false, random.pick(List.of(100L, 1_500L))));
+      readers.add(new TableReader(topic.newCaller(), table, random.chance(0.6), 200));
+    }
+    readers.stream().skip(begun).forEach(reader -> reader.begin(0));
   }
 
   private void startClients(boolean flipsBits) {
-    for (PartitionImage partition : topic().partitions()) {
-      Table table = new Table(world, cluster, partition, random.pick(List.of(1, 4, 12, 60)));
-      tables.add(table);
-      new TableWriter(world.newCaller(), table).start();
-      readers.add(
-          new TableReader(world.newCaller(), table, false, random.pick(List.of(100L, 1_500L))));
-      readers.add(new TableReader(world.newCaller(), table, random.chance(0.6), 200));
-    }
-    readers.forEach(reader -> reader.begin(0));
+    addTables();
     new Pace(caller, 150, () -> lookUp(random.pick(tables))).start();
     new Pace(caller, 1_500, () -> operate(random.pick(tables))).start();
     new Pace(caller, 3_000, () -> refuseFiles(random.pick(tables))).start();
-    if (random.chance(0.3)) {
+    if (random.chance(topic.isShared() ? 0.05 : 0.3)) {
       // A pass may then overtake a read that has its view already.
       new Pace(caller, 300, () -> random.pick(cluster.brokers()).speed().delayNextRead(2_500))
           .start();
@@ -166,7 +184,7 @@ public final class CompactionWorkload implements Workload {
       call(
           ConsumerServiceGrpc.getResolveOffsetsMethod(),
           ResolveOffsetsRequest.newBuilder()
-              .setTopic(Table.TOPIC)
+              .setTopic(topic.name())
               .addPartitions(table.partition)
               .setPosition(Position.newBuilder().setTimestampMs(timeMs))
               .build(),
@@ -174,30 +192,31 @@ public final class CompactionWorkload implements Workload {
               response.getOffsetsList().stream()
                   .filter(one -> !one.hasFailure())
                   .forEach(one -> table.checkTime(timeMs, one)));
-    } else if (TopicCompaction.isOn(topic().config())) {
+    } else if (TopicCompaction.isOn(topic.image().config())) {
       ByteString key = random.pick(table.keys);
+      Long known = table.records().offsetsOf(key).lower(end);
       call(
           ConsumerServiceGrpc.getGetLatestMethod(),
           GetLatestRequest.newBuilder()
-              .setTopic(Table.TOPIC)
+              .setTopic(topic.name())
               .setPartition(table.partition)
               .setKey(key)
               .build(),
-          response -> table.checkLatest(key, end, response));
+          response -> table.checkLatest(key, known, response));
     }
   }
 
   private void operate(Table table) {
-    boolean isOn = TopicCompaction.isOn(topic().config());
-    if (random.chance(isOn ? 0.08 : 0.4)) {
-      Topic.Builder topic = Topic.newBuilder().setTopic(Table.TOPIC);
-      topic
+    boolean isOn = TopicCompaction.isOn(topic.image().config());
+    if (topic.allows(Trait.COMPACTION) && random.chance(isOn ? 0.08 : 0.4)) {
+      Topic.Builder wanted = Topic.newBuilder().setTopic(topic.name());
+      wanted
           .getConfigBuilder()
           .setCompaction(isOn ? Compaction.COMPACTION_OFF : Compaction.COMPACTION_ON);
       call(
           TopicServiceGrpc.getUpdateTopicMethod(),
           UpdateTopicRequest.newBuilder()
-              .setTopic(topic)
+              .setTopic(wanted)
               .setUpdateMask(FieldMask.newBuilder().addPaths("config.compaction"))
               .build(),
           response -> {});
@@ -207,7 +226,7 @@ public final class CompactionWorkload implements Workload {
       call(
           TopicServiceGrpc.getTrimPartitionMethod(),
           TrimPartitionRequest.newBuilder()
-              .setTopic(Table.TOPIC)
+              .setTopic(topic.name())
               .setPartition(table.partition)
               .setBeforeOffset(before)
               .build(),
@@ -222,7 +241,7 @@ public final class CompactionWorkload implements Workload {
       call(
           TopicServiceGrpc.getCompactPartitionMethod(),
           CompactPartitionRequest.newBuilder()
-              .setTopic(Table.TOPIC)
+              .setTopic(topic.name())
               .setPartition(table.partition)
               .build(),
           response -> {});
@@ -231,13 +250,13 @@ public final class CompactionWorkload implements Workload {
 
   /** Some replicas cannot store their next segments, while their logs work. */
   private void refuseFiles(Table table) {
-    for (int id : topic().partitions().get(table.partition).replicas()) {
+    for (int id : topic.image().partitions().get(table.partition).replicas()) {
       cluster.broker(id).disk().segments().refuseFiles(random.pick(List.of(0, 0, 2)));
     }
   }
 
   private void flipBit(Table table) {
-    List<Integer> replicas = topic().partitions().get(table.partition).replicas();
+    List<Integer> replicas = topic.image().partitions().get(table.partition).replicas();
     List<Segment> listed = List.copyOf(table.ledger.segments());
     if (listed.isEmpty() || replicas.size() < 3) {
       return;
@@ -312,13 +331,13 @@ public final class CompactionWorkload implements Workload {
         healthy,
         TopicServiceGrpc.getCompactPartitionMethod(),
         CompactPartitionRequest.newBuilder()
-            .setTopic(Table.TOPIC)
+            .setTopic(topic.name())
             .setPartition(table.partition)
             .build(),
         response -> {
           // After a jump of the clocks, records may look young for a long time.
           boolean isWhole = response.getCompactedBefore() >= response.getHighWatermark();
-          if (isWhole && config.getCompactionMinAgeMs() == 0) {
+          if (isWhole && topic.image().config().getCompactionMinAgeMs() == 0) {
             table.check(
                 "a thorough pass leaves one record of each key",
                 () -> doubled(table, response.getHighWatermark()));
@@ -328,7 +347,7 @@ public final class CompactionWorkload implements Workload {
               .add(
                   "compaction",
                   table.records().removedCount() > 0 ? "removed records" : "removed nothing");
-          return isWhole || config.getCompactionMinAgeMs() > 0;
+          return isWhole || topic.image().config().getCompactionMinAgeMs() > 0;
         });
   }
 
@@ -351,14 +370,14 @@ public final class CompactionWorkload implements Workload {
 
   /** A check of the replicas finds the flipped bits, and their files are copied again. */
   private boolean repairs(Table table, List<Integer> healthy) {
-    List<Integer> replicas = topic().partitions().get(table.partition).replicas();
+    List<Integer> replicas = topic.image().partitions().get(table.partition).replicas();
     return !healthy.containsAll(replicas)
         || awaitAnswer(
             "damaged segments are repaired",
             healthy,
             TopicServiceGrpc.getVerifyPartitionMethod(),
             VerifyPartitionRequest.newBuilder()
-                .setTopic(Table.TOPIC)
+                .setTopic(topic.name())
                 .setPartition(table.partition)
                 .build(),
             response ->

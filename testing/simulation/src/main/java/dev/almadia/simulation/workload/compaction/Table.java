@@ -8,6 +8,7 @@ import dev.almadia.simulation.check.SegmentLedger;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.ClientWorld;
+import dev.almadia.simulation.workload.WorkloadTopic;
 import dev.almadia.v1.GetLatestResponse;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.ResolvedOffset;
@@ -33,6 +34,7 @@ final class Table {
   static final long WAIT_MILLIS_MAX = 60_000;
   private static final long CALL_MILLIS = 3_000;
 
+  final WorkloadTopic topic;
   final int partition;
   final long groupId;
   final SegmentLedger ledger;
@@ -42,11 +44,12 @@ final class Table {
 
   private record Check(String rule, Supplier<@Nullable String> problem) {}
 
-  Table(ClientWorld world, SimCluster cluster, PartitionImage image, int keyCount) {
-    this.world = world;
+  Table(WorkloadTopic topic, PartitionImage image, int keyCount) {
+    this.topic = topic;
+    this.world = topic.world();
     this.partition = image.partition();
     this.groupId = image.raftGroupId();
-    this.ledger = cluster.world().invariants().segments().of(groupId);
+    this.ledger = topic.log(partition);
     // The first key is empty.
     this.keys =
         IntStream.range(0, keyCount)
@@ -85,15 +88,25 @@ final class Table {
       if (problem != null) {
         world
             .responseChecks()
-            .broken("G15", check.rule(), "partition " + partition + ": " + problem);
+            .broken("G15", check.rule(), topic.name() + "/" + partition + ": " + problem);
         return false;
       }
     }
     return true;
   }
 
-  /** A response from one offset to another has all records between them that are not removed. */
+  /**
+   * A response from one offset to another has all committed records between them that are not
+   * removed.
+   */
   void checkRead(long from, long next, SortedMap<Long, Record> read) {
+    checkRead(from, next, read, false);
+  }
+
+  /**
+   * Kafka's read_uncommitted also gets markers, and the records of open and aborted transactions.
+   */
+  void checkRead(long from, long next, SortedMap<Long, Record> read, boolean isKafka) {
     check(
         "a read skips only removed records",
         () -> {
@@ -103,9 +116,14 @@ final class Table {
           }
           for (long offset = from; offset < next; offset++) {
             Record got = read.get(offset);
+            RecordLedger.Fate fate =
+                isKafka ? RecordLedger.Fate.COMMITTED : records().fateOf(offset);
+            boolean isHidden =
+                fate == RecordLedger.Fate.ABORTED || fate == RecordLedger.Fate.MARKER;
             if (got == null
-                ? !records().isRemoved(offset)
-                : !isSame(got, records().at(offset).record())) {
+                ? !isHidden && !records().isRemoved(offset)
+                : fate != RecordLedger.Fate.COMMITTED
+                    || !isSame(got, records().at(offset).record(), isKafka)) {
               return "a read from "
                   + from
                   + " has "
@@ -118,12 +136,17 @@ final class Table {
         });
   }
 
-  /** Kafka's readers get the append time for a missing timestamp. */
-  private static boolean isSame(Record got, Record committed) {
-    return got.toBuilder()
-        .clearTimestampMs()
-        .build()
-        .equals(committed.toBuilder().clearTimestampMs().build());
+  /** Kafka's readers get the append time for a missing timestamp, and a record id as a header. */
+  private static boolean isSame(Record got, Record committed, boolean isKafka) {
+    Record.Builder expected = committed.toBuilder();
+    if (isKafka && !committed.getRecordId().isEmpty()) {
+      expected
+          .clearRecordId()
+          .addHeadersBuilder()
+          .setKey("almadia.record-id")
+          .setValue(committed.getRecordId());
+    }
+    return got.toBuilder().clearTimestampMs().build().equals(expected.clearTimestampMs().build());
   }
 
   /** A reader of a range has the newest value of each key in it, and no deleted key. */
@@ -154,13 +177,17 @@ final class Table {
         });
   }
 
-  /** A look-up gives the key's state at some end, which is at least that at its start. */
-  void checkLatest(ByteString key, long endAtStart, GetLatestResponse response) {
+  /**
+   * A look-up gives the key's state at some end, which is at least that at its start.
+   *
+   * @param known the key's newest committed offset when the call began
+   */
+  void checkLatest(ByteString key, @Nullable Long known, GetLatestResponse response) {
     check(
         "a look-up is linearizable",
         () -> {
           NavigableSet<Long> all = records().offsetsOf(key);
-          Long known = all.lower(endAtStart);
+
           Set<Long> possible = known == null ? all : all.tailSet(known, true);
           boolean isRight =
               response.hasRecord()
@@ -191,7 +218,7 @@ final class Table {
           return LongStream.range(Math.max(answer.getLogStartOffset(), ledger.startOffset()), end)
               .filter(
                   offset ->
-                      !records().isRemoved(offset)
+                      records().isReadable(offset)
                           && records().at(offset).record().getTimestampMs() >= timeMs)
               .mapToObj(
                   offset ->

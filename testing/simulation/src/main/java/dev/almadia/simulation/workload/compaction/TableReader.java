@@ -75,7 +75,9 @@ final class TableReader {
     pauseMillis = caller.world().isStopping() ? 10 : pauseMillis;
     caller
         .process()
-        .afterMillis(random.between(1, 2 * pauseMillis), isKafka ? this::fetchKafka : this::fetch);
+        .afterMillis(
+            random.between(1, 2 * table.topic.pauseMillis(pauseMillis)),
+            isKafka ? this::fetchKafka : this::fetch);
   }
 
   private int bytesMax() {
@@ -85,7 +87,7 @@ final class TableReader {
   private void fetch() {
     FetchRequest.Builder request =
         FetchRequest.newBuilder()
-            .setTopic(Table.TOPIC)
+            .setTopic(table.topic.name())
             .setPartition(table.partition)
             .setPosition(Position.newBuilder().setOffset(nextOffset))
             .setMaxBytes(bytesMax())
@@ -188,7 +190,7 @@ final class TableReader {
 
   private void take(SortedMap<Long, Record> read, long next, long end) {
     caller.world().counts().addRead("table read", true);
-    table.checkRead(nextOffset, next, read);
+    table.checkRead(nextOffset, next, read, isKafka);
     read.forEach(
         (offset, record) -> {
           if (record.hasKey()) {

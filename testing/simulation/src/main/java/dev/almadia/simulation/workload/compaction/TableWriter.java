@@ -14,6 +14,7 @@ import dev.almadia.internal.v1.KafkaDataServiceGrpc;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.Pace;
+import dev.almadia.simulation.workload.Trait;
 import dev.almadia.v1.AtomicPart;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.CompressedRecords;
@@ -46,7 +47,7 @@ final class TableWriter {
   }
 
   void start() {
-    new Pace(caller, PAUSE_MILLIS, this::write).start();
+    new Pace(caller, table.topic.pauseMillis(PAUSE_MILLIS), this::write).start();
   }
 
   private RecordSet records() {
@@ -66,12 +67,14 @@ final class TableWriter {
           .setValue(ByteString.copyFromUtf8("without a key"))
           .setTimestampMs(number);
     }
+    set.getRecordsBuilderList().forEach(table.topic::withSchema);
     return set.build();
   }
 
   private void write() {
     RecordSet set = records();
-    switch (random.below(5)) {
+    int form = random.below(5);
+    switch (form == 1 && !table.topic.allows(Trait.TRANSACTIONS) ? 0 : form) {
       case 0 -> send(KafkaDataServiceGrpc.getAppendKafkaMethod(), kafka(set));
       case 1 ->
           send(
@@ -84,7 +87,7 @@ final class TableWriter {
           send(
               ProducerServiceGrpc.getProduceMethod(),
               ProduceRequest.newBuilder()
-                  .setTopic(Table.TOPIC)
+                  .setTopic(table.topic.name())
                   .setPartition(table.partition)
                   .setBatch(batch(set))
                   .build());
@@ -93,7 +96,7 @@ final class TableWriter {
 
   private AtomicPart part(RecordSet set) {
     return AtomicPart.newBuilder()
-        .setTopic(Table.TOPIC)
+        .setTopic(table.topic.name())
         .setPartition(table.partition)
         .setBatch(batch(set))
         .build();

@@ -34,7 +34,7 @@ import java.util.SortedMap;
  * The object store's part of the workload. Under the store's faults, the table is restored under
  * another name. That copy may be restored in turn, and then be deleted.
  */
-final class Tiers {
+public final class Tiers {
   private static final String FIRST = "restored";
   private static final String SECOND = "restored-again";
 
@@ -62,7 +62,8 @@ final class Tiers {
     this.restoresAgain = random.chance(0.6);
   }
 
-  static TopicConfig config(SimRandom random) {
+  /** The settings of a tiered topic with short times. */
+  public static TopicConfig config(SimRandom random) {
     return TopicConfig.newBuilder()
         .setTiering(Tiering.TIERING_ON)
         .setTieringLagMs(random.pick(List.of(1_000L, 1_000L, 4_000L)))

@@ -65,7 +65,11 @@ final class CommittedReader {
       nextOffset = random.between(0, nextOffset);
     }
     if (!isDone) {
-      caller.process().afterMillis(random.between(1, 80), isKafka ? this::fetchKafka : this::fetch);
+      caller
+          .process()
+          .afterMillis(
+              random.between(1, ledger.topic.pauseMillis(80)),
+              isKafka ? this::fetchKafka : this::fetch);
     }
   }
 
@@ -76,7 +80,7 @@ final class CommittedReader {
   private void fetch() {
     FetchRequest.Builder request =
         FetchRequest.newBuilder()
-            .setTopic(TransactionLedger.TOPIC)
+            .setTopic(ledger.topic.name())
             .setPartition(partition)
             .setPosition(Position.newBuilder().setOffset(nextOffset))
             .setMaxBytes(bytesMax())

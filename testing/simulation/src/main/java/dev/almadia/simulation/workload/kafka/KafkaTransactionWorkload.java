@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.kafka;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.internal.v1.CoordinatorServiceGrpc;
@@ -12,7 +13,9 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.ClientWorld;
+import dev.almadia.simulation.workload.Pace;
 import dev.almadia.simulation.workload.Workload;
+import dev.almadia.simulation.workload.WorkloadTopic;
 import dev.almadia.v1.Compaction;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
@@ -42,28 +45,62 @@ public final class KafkaTransactionWorkload implements Workload {
   private final SimCluster cluster;
   private final Caller caller;
   private final TransactionLedger ledger;
+  private final List<String> names;
   private final List<TransactionalClient> producers = new ArrayList<>();
   private final List<CommittedReader> readers = new ArrayList<>();
 
-  private KafkaTransactionWorkload(Caller caller, SimCluster cluster, TopicImage topic) {
+  private KafkaTransactionWorkload(Caller caller, WorkloadTopic topic) {
     this.world = caller.world();
-    this.cluster = cluster;
+    this.cluster = topic.cluster();
     this.caller = caller;
-    this.ledger = new TransactionLedger(world, cluster, topic);
-    int instances = NAMES.size() + caller.random().below(2);
+    this.ledger = new TransactionLedger(topic);
+    this.names =
+        NAMES.stream()
+            .limit(topic.isShared() ? 2 : NAMES.size())
+            .map(topic.prefix()::concat)
+            .toList();
+    int instances = names.size() + caller.random().below(2);
     for (int i = 0; i < instances; i++) {
       producers.add(
           new TransactionalClient(
-              world.newCaller(), ledger, NAMES.get(i % NAMES.size()), topic.topicId()));
+              topic.newCaller(), ledger, names.get(i % names.size()), topic.image().topicId()));
     }
-    for (int partition = 0; partition < topic.partitions().size(); partition++) {
-      readers.add(new CommittedReader(world.newCaller(), ledger, partition, false));
-      readers.add(new CommittedReader(world.newCaller(), ledger, partition, true));
-      if (TopicCompaction.isOn(topic.config())) {
+  }
+
+  /** Takes up the partitions that are new, and returns their readers. */
+  private List<CommittedReader> addPartitions() {
+    WorkloadTopic topic = ledger.topic;
+    List<CommittedReader> added = new ArrayList<>();
+    for (PartitionImage image :
+        Iterables.skip(topic.image().partitions(), ledger.groupIds.size())) {
+      int partition = image.partition();
+      ledger.groupIds.add(image.raftGroupId());
+      added.add(new CommittedReader(topic.newCaller(), ledger, partition, false));
+      added.add(new CommittedReader(topic.newCaller(), ledger, partition, true));
+      // A shared topic has tombstones, so the clients of compaction look up its keys.
+      if (!topic.isShared() && TopicCompaction.isOn(topic.image().config())) {
         ledger.logOf(partition).mayBeCompacted();
         lookUp(world.newCaller(), partition);
       }
     }
+    readers.addAll(added);
+    return added;
+  }
+
+  private Workload begin() {
+    List<CommittedReader> first = addPartitions();
+    producers.forEach(TransactionalClient::restart);
+    first.forEach(CommittedReader::next);
+    watchReplicas();
+    return this;
+  }
+
+  /** Starts the clients on a shared topic. */
+  public static Workload join(WorkloadTopic topic) {
+    var workload = new KafkaTransactionWorkload(topic.newCaller(), topic);
+    new Pace(workload.caller, 500, () -> workload.addPartitions().forEach(CommittedReader::next))
+        .start();
+    return workload.begin();
   }
 
   /** See {@link Workload.Kind#start}. It needs simulated brokers. */
@@ -95,15 +132,9 @@ public final class KafkaTransactionWorkload implements Workload {
         () -> cluster.image().topic(TransactionLedger.TOPIC) != null)) {
       return null;
     }
-    var workload =
-        new KafkaTransactionWorkload(
-            caller,
-            cluster,
-            Objects.requireNonNull(cluster.image().topic(TransactionLedger.TOPIC)));
-    workload.producers.forEach(TransactionalClient::restart);
-    workload.readers.forEach(CommittedReader::next);
-    workload.watchReplicas();
-    return workload;
+    return new KafkaTransactionWorkload(
+            caller, WorkloadTopic.own(world, cluster, TransactionLedger.TOPIC))
+        .begin();
   }
 
   /**
@@ -123,7 +154,10 @@ public final class KafkaTransactionWorkload implements Workload {
         }
       }
     }
-    caller.process().afterMillis(WATCH_MILLIS, this::watchReplicas);
+    caller
+        .process()
+        .afterMillis(
+            ledger.topic.isShared() ? 10 * WATCH_MILLIS : WATCH_MILLIS, this::watchReplicas);
   }
 
   /** Looks up keys, often behind another producer's open transaction. */
@@ -169,14 +203,14 @@ public final class KafkaTransactionWorkload implements Workload {
 
   @Override
   public boolean settle(List<Integer> healthy) {
-    Set<String> unstable = new TreeSet<>(NAMES);
+    Set<String> unstable = new TreeSet<>(names);
     boolean holds =
         await(
             world,
             cluster,
             "every Kafka transaction ends",
             () -> producers.stream().allMatch(TransactionalClient::isDone) && isStable());
-    NAMES.forEach(name -> fetchOffset(name, healthy, unstable));
+    names.forEach(name -> fetchOffset(name, healthy, unstable));
     holds =
         holds
             && await(world, cluster, "no offset is held for ever", unstable::isEmpty)

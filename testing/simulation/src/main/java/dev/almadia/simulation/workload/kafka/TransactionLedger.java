@@ -2,8 +2,6 @@
 package dev.almadia.simulation.workload.kafka;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.simulation.check.RecordLedger;
 import dev.almadia.simulation.check.SegmentLedger;
@@ -11,6 +9,7 @@ import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.ClientWorld;
+import dev.almadia.simulation.workload.WorkloadTopic;
 import dev.almadia.v1.GetLatestResponse;
 import dev.almadia.v1.Record;
 import java.util.ArrayList;
@@ -43,7 +42,7 @@ final class TransactionLedger {
     ABORTED
   }
 
-  /** One transaction. The value of each record begins with its number. */
+  /** One transaction. The value of each record begins with the topic's prefix and its number. */
   static final class Attempt {
     final int number;
     final String producer;
@@ -64,15 +63,16 @@ final class TransactionLedger {
   private record Check(String guarantee, String rule, Supplier<@Nullable String> problem) {}
 
   final ClientWorld world;
-  final List<Long> groupIds;
+  final WorkloadTopic topic;
+  final List<Long> groupIds = new ArrayList<>();
   private final SimCluster cluster;
   private final List<Attempt> attempts = new ArrayList<>();
   private final List<Check> checks = new ArrayList<>();
 
-  TransactionLedger(ClientWorld world, SimCluster cluster, TopicImage topic) {
-    this.world = world;
-    this.cluster = cluster;
-    this.groupIds = topic.partitions().stream().map(PartitionImage::raftGroupId).toList();
+  TransactionLedger(WorkloadTopic topic) {
+    this.topic = topic;
+    this.world = topic.world();
+    this.cluster = topic.cluster();
   }
 
   static Caller.Ask ask(Caller caller, String method) {
@@ -255,11 +255,11 @@ final class TransactionLedger {
     for (int partition = 0; partition < groupIds.size(); partition++) {
       RecordLedger log = recordsOf(partition);
       for (long offset = 0; offset < log.endOffset(); offset++) {
-        if (log.fateOf(offset) != RecordLedger.Fate.MARKER) {
-          String value = log.at(offset).record().getValue().toStringUtf8();
+        String value = log.at(offset).record().getValue().toStringUtf8();
+        if (log.fateOf(offset) != RecordLedger.Fate.MARKER && value.startsWith(topic.prefix())) {
           fates
               .computeIfAbsent(
-                  Integer.valueOf(value.substring(0, value.indexOf(':'))),
+                  Integer.valueOf(value.substring(topic.prefix().length(), value.indexOf(':'))),
                   number -> new ArrayList<>())
               .add(log.fateOf(offset));
         }
@@ -327,7 +327,9 @@ final class TransactionLedger {
     for (Check check : checks) {
       String problem = check.problem().get();
       if (problem != null) {
-        world.responseChecks().broken(check.guarantee(), check.rule(), problem);
+        world
+            .responseChecks()
+            .broken(check.guarantee(), check.rule(), topic.name() + ": " + problem);
         return false;
       }
     }

@@ -52,6 +52,10 @@ final class TransactionalClient {
   private static final int EPOCH_MAX = 5;
   private static final int TIMEOUT_MILLIS = 3_000;
   private static final long PAUSE_MILLIS_MAX = 120;
+
+  /** Transactions stay open longer where other clients can write behind them. */
+  private static final long SHARED_PAUSE_MILLIS_MAX = 600;
+
   private static final List<Record> TOO_LARGE =
       List.of(
           Record.newBuilder()
@@ -263,10 +267,18 @@ final class TransactionalClient {
         IntStream.range(0, random.between(1, 3))
             .mapToObj(
                 i ->
-                    Record.newBuilder()
+                    ledger
+                        .topic
+                        .withSchema(Record.newBuilder())
                         .setKey(TransactionLedger.anyKey(random))
                         .setValue(
-                            ByteString.copyFromUtf8(attempt.number + ":" + batchesLeft + "." + i))
+                            ByteString.copyFromUtf8(
+                                ledger.topic.prefix()
+                                    + attempt.number
+                                    + ":"
+                                    + batchesLeft
+                                    + "."
+                                    + i))
                         .build())
             .toList();
     int nextSequence = sequences.merge(partition, records.size(), Integer::sum);
@@ -281,10 +293,14 @@ final class TransactionalClient {
                   caller
                       .process()
                       .afterMillis(
-                          random.chance(0.02) ? TIMEOUT_MILLIS + 500 : random.between(0, 20),
+                          random.chance(0.02)
+                              ? TIMEOUT_MILLIS + 500
+                              : random.between(
+                                  0, ledger.topic.isShared() ? SHARED_PAUSE_MILLIS_MAX : 20),
                           () -> write(batchesLeft - 1));
                 });
-    boolean overtakes = !isModern && begun.add(partition) && random.chance(0.3);
+    boolean overtakes =
+        !isModern && !ledger.topic.isShared() && begun.add(partition) && random.chance(0.3);
     join(
         request.getGroupId(),
         overtakes
@@ -396,7 +412,7 @@ final class TransactionalClient {
   private void hold() {
     var offset =
         KafkaOffset.newBuilder()
-            .setTopic(TransactionLedger.TOPIC)
+            .setTopic(ledger.topic.name())
             .setTopicId(topicId)
             .setOffset(attempt.number);
     var request =

@@ -68,16 +68,19 @@ public final class MirrorWorkload implements Workload {
   /** The first group's offset that was last seen in each topic. */
   private final Map<String, Long> followed = new HashMap<>();
 
+  /** The partitions that a promoted topic had before a client added some. */
+  private final Map<String, Integer> mirroredPartitions = new HashMap<>();
+
   private MirrorWorkload(ClientWorld world, SimCluster cluster) {
     this.world = world;
     this.cluster = cluster;
-    caller = world.newCaller();
+    caller = world.newCaller().asAdmin();
     random = caller.random();
     source = new SourceModel(random.split("source"));
   }
 
   /** See {@link Workload.Kind#start}. */
-  public static @Nullable Workload start(ClientWorld world, @Nullable SimCluster cluster) {
+  public static @Nullable MirrorWorkload start(ClientWorld world, @Nullable SimCluster cluster) {
     MirrorWorkload workload = new MirrorWorkload(world, Objects.requireNonNull(cluster));
     return workload.begin() ? workload : null;
   }
@@ -105,9 +108,19 @@ public final class MirrorWorkload implements Workload {
       new Pace(caller, 150, () -> read(anyCopy())).start();
       new Pace(caller, 200, () -> write(anyCopy())).start();
       new Pace(caller, 500, this::useGroups).start();
-      new Pace(caller, random.pick(List.of(3_000L, 8_000L, 30_000L)), this::promote).start();
+      new Pace(caller, random.pick(List.of(3_000L, 8_000L, 30_000L)), () -> promote(anyTopic()))
+          .start();
     }
     return isReady;
+  }
+
+  public String anyTopic() {
+    return random.pick(SourceModel.TOPICS);
+  }
+
+  /** Must be called before a client adds partitions to a promoted topic. */
+  public void beforeGrowth(TopicImage topic) {
+    mirroredPartitions.putIfAbsent(topic.name(), topic.partitions().size());
   }
 
   private CopyLedger anyCopy() {
@@ -121,13 +134,19 @@ public final class MirrorWorkload implements Workload {
   private void committed(long raftGroupId, Entry entry) {
     MetadataImage.PartitionOfTopic placed = cluster.image().partitionOf(raftGroupId);
     if (placed != null && placed.topic().config().hasMirroredFrom()) {
-      SourceLog log =
-          source
-              .logsOfId(placed.topic().origin().getSourceUuid())
-              .get(placed.partition().partition());
-      copies.computeIfAbsent(
-          raftGroupId,
-          id -> new CopyLedger(world, placed, log, cluster.world().invariants().segments().of(id)));
+      List<SourceLog> logs = source.logsOfId(placed.topic().origin().getSourceUuid());
+      int partition = placed.partition().partition();
+      // A partition that is added after the promotion copies nothing.
+      if (partition < mirroredPartitions.getOrDefault(placed.topic().name(), Integer.MAX_VALUE)) {
+        copies.computeIfAbsent(
+            raftGroupId,
+            id ->
+                new CopyLedger(
+                    world,
+                    placed,
+                    logs.get(partition),
+                    cluster.world().invariants().segments().of(id)));
+      }
     }
     Optional.ofNullable(copies.get(raftGroupId)).ifPresent(copy -> copy.commit(entry));
   }
@@ -223,8 +242,7 @@ public final class MirrorWorkload implements Workload {
   }
 
   /** A planned promotion may find the source still written, or with a transaction that hangs. */
-  private void promote() {
-    String name = random.pick(SourceModel.TOPICS);
+  public void promote(String name) {
     var request =
         PromoteTopicsRequest.newBuilder().setMirror(NAME).addTopics(name).setWaitMs(PROMOTE_MILLIS);
     if (random.chance(0.4)) {

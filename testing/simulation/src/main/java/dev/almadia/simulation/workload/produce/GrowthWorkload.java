@@ -7,6 +7,7 @@ import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.ClientWorld;
 import dev.almadia.simulation.workload.Workload;
+import dev.almadia.simulation.workload.WorkloadTopic;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.StoredBatch;
@@ -26,7 +27,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +39,7 @@ public final class GrowthWorkload implements Workload {
   private static final int PARTITIONS_MAX = 10;
 
   /** Longer than any jump of a clock. */
-  private static final long WINDOW_MILLIS = TimeUnit.DAYS.toMillis(7);
+  public static final long WINDOW_MILLIS = TimeUnit.DAYS.toMillis(7);
 
   private static final long STEP_MILLIS = 3_000;
   private static final long RETRY_MILLIS = 100;
@@ -62,9 +62,9 @@ public final class GrowthWorkload implements Workload {
 
   private boolean isOver;
 
-  GrowthWorkload(SimCluster cluster, Supplier<Caller> callers, boolean repeatsIds) {
+  GrowthWorkload(SimCluster cluster, ClientWorld world, boolean repeatsIds) {
     this.cluster = cluster;
-    caller = callers.get();
+    caller = world.newCaller();
     repeats =
         repeatsIds
             ? new RepeatedIds(
@@ -74,14 +74,13 @@ public final class GrowthWorkload implements Workload {
             : null;
     writers =
         Arrays.stream(GrowthWriter.Kind.values())
-            .map(kind -> new GrowthWriter(callers.get(), kind, repeats))
+            .map(kind -> new GrowthWriter(WorkloadTopic.own(world, cluster, TOPIC), kind, repeats))
             .toList();
   }
 
   /** See {@link Workload.Kind#start}. It needs simulated brokers. */
   public static @Nullable Workload start(ClientWorld world, @Nullable SimCluster cluster) {
-    GrowthWorkload workload =
-        new GrowthWorkload(Objects.requireNonNull(cluster), world::newCaller, false);
+    GrowthWorkload workload = new GrowthWorkload(Objects.requireNonNull(cluster), world, false);
     return workload.setUp() ? workload : null;
   }
 
@@ -90,8 +89,7 @@ public final class GrowthWorkload implements Workload {
    */
   public static @Nullable Workload startWithRepeats(
       ClientWorld world, @Nullable SimCluster cluster) {
-    GrowthWorkload workload =
-        new GrowthWorkload(Objects.requireNonNull(cluster), world::newCaller, true);
+    GrowthWorkload workload = new GrowthWorkload(Objects.requireNonNull(cluster), world, true);
     return workload.setUp() ? workload : null;
   }
 

@@ -4,6 +4,7 @@ package dev.almadia.simulation.workload.produce;
 import com.google.protobuf.ByteString;
 import dev.almadia.simulation.workload.CallError;
 import dev.almadia.simulation.workload.Caller;
+import dev.almadia.simulation.workload.WorkloadTopic;
 import dev.almadia.v1.OpenProducerRequest;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceRequest;
@@ -40,6 +41,7 @@ final class GrowthWriter {
   private static final long DEADLINE_MILLIS = 2_000;
   private static final long PAUSE_MILLIS_MAX = 200;
 
+  private final WorkloadTopic topic;
   private final Caller caller;
   private final Kind kind;
   private final String name;
@@ -54,11 +56,12 @@ final class GrowthWriter {
 
   private int acknowledged;
 
-  GrowthWriter(Caller caller, Kind kind, @Nullable RepeatedIds repeats) {
+  GrowthWriter(WorkloadTopic topic, Kind kind, @Nullable RepeatedIds repeats) {
+    this.topic = topic;
     this.repeats = repeats;
-    this.caller = caller;
+    this.caller = topic.newCaller();
     this.kind = kind;
-    this.name = (kind == Kind.TRANSIENT ? "~" : "") + kind;
+    this.name = (kind == Kind.TRANSIENT ? "~" : "") + topic.prefix() + kind;
   }
 
   /** The keys of all records that were sent. */
@@ -71,7 +74,9 @@ final class GrowthWriter {
   }
 
   void next() {
-    caller.process().afterMillis(caller.random().between(1, PAUSE_MILLIS_MAX), this::step);
+    caller
+        .process()
+        .afterMillis(caller.random().between(1, topic.pauseMillis(PAUSE_MILLIS_MAX)), this::step);
   }
 
   private void step() {
@@ -94,7 +99,7 @@ final class GrowthWriter {
     epoch = 0;
     caller.call(
         ProducerServiceGrpc.getOpenProducerMethod(),
-        OpenProducerRequest.newBuilder().setTopic(GrowthWorkload.TOPIC).setProducerId(name).build(),
+        OpenProducerRequest.newBuilder().setTopic(topic.name()).setProducerId(name).build(),
         ask("OpenProducer"),
         opened -> {
           epoch = opened.getProducerEpoch();
@@ -111,7 +116,7 @@ final class GrowthWriter {
     caller.call(
         ProducerServiceGrpc.getProduceMethod(),
         request
-            .setTopic(GrowthWorkload.TOPIC)
+            .setTopic(topic.name())
             .setProducerId(producerId())
             .setProducerEpoch(epoch)
             .setFirstSequence(sequenceOf(batch))
@@ -205,7 +210,7 @@ final class GrowthWriter {
           ProduceStreamRequest.newBuilder()
               .setOpen(
                   ProduceStreamOpen.newBuilder()
-                      .setTopic(GrowthWorkload.TOPIC)
+                      .setTopic(topic.name())
                       .setProducerId(producerId())
                       .setProducerEpoch(epoch))
               .build());
@@ -229,7 +234,10 @@ final class GrowthWriter {
                 .build());
         batch++;
       }
-      caller.process().afterMillis(caller.random().between(1, PAUSE_MILLIS_MAX), this::sendOn);
+      caller
+          .process()
+          .afterMillis(
+              caller.random().between(1, topic.pauseMillis(PAUSE_MILLIS_MAX)), this::sendOn);
     }
 
     @Override

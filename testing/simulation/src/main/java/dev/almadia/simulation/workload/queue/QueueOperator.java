@@ -100,20 +100,22 @@ final class QueueOperator {
         ProduceRequest.newBuilder().setTopic(partition.topic()).setPartition(partition.partition());
     values.forEach(value -> request.getBatchBuilder().getRecordsBuilder().addRecords(job(value)));
     var begun =
-        world
-            .clients
-            .recorder()
-            .begin(
-                caller.client(),
-                0,
-                call -> Produce.begun(call, partition, values, Produce.Sending.ONCE));
+        world.recorder.begin(
+            caller.client(),
+            0,
+            call -> Produce.begun(call, partition, values, Produce.Sending.ONCE));
     call(
         ProducerServiceGrpc.getProduceMethod(),
         request.build(),
         answer -> {
           PartitionResult result = answer.getResults(0);
           if (!result.hasFailure()) {
-            begun.complete(sent -> sent.applied(result.getFirstOffset()));
+            // The figures of a queue end at the oldest open Kafka transaction.
+            if (world.shared == null
+                || result.getFirstOffset()
+                    < world.shared.topic.log(partition.partition()).records().stableEnd()) {
+              begun.complete(sent -> sent.applied(result.getFirstOffset()));
+            }
             world.clients.acknowledged(partition, result.getFirstOffset(), values.size());
             world.count("produce", Result.APPLIED);
           }
@@ -132,7 +134,7 @@ final class QueueOperator {
           .setKey(QueueWorld.DELIVER_AT)
           .setValue(ByteString.copyFromUtf8(Long.toString(dueMillis)));
     }
-    return record;
+    return world.shared == null ? record : world.shared.topic.withSchema(record);
   }
 
   private PartitionId anyPartition() {
@@ -145,14 +147,16 @@ final class QueueOperator {
     long offset = Math.max(0, world.clients.acknowledgedEnd(partition) - random.below(RECENT));
     if (random.chance(0.35)) {
       inspect(group, isDrained -> {});
-    } else if (random.chance(0.04) && world.jobs.partitions() < PARTITIONS_MAX) {
+    } else if (world.shared == null
+        && random.chance(0.04)
+        && world.jobs.partitions() < PARTITIONS_MAX) {
       grow(world.jobs.partitions() + 1);
     } else if (random.chance(0.03)) {
       setPaused(group, true);
       caller.process().afterMillis(STEP_MILLIS, () -> setPaused(group, false));
     } else if (world.options.trims() && random.chance(0.25)) {
       trim(partition, offset);
-    } else if (!group.isReset() && random.chance(0.4)) {
+    } else if (!group.isReset() && random.chance(0.4) && world.hasJobControl()) {
       call(
           QueueServiceGrpc.getListJobsMethod(),
           ListJobsRequest.newBuilder()
@@ -201,10 +205,7 @@ final class QueueOperator {
 
   private void trim(PartitionId partition, long offset) {
     var unused =
-        world
-            .clients
-            .recorder()
-            .begin(caller.client(), 0, call -> Admin.trim(call, partition, offset));
+        world.recorder.begin(caller.client(), 0, call -> Admin.trim(call, partition, offset));
     call(
         TopicServiceGrpc.getTrimPartitionMethod(),
         TrimPartitionRequest.newBuilder()
@@ -285,6 +286,9 @@ final class QueueOperator {
   /** Records a group's figures, ends its pause, and tells whether it is drained. */
   void inspect(QueueWorld.Group group, Consumer<Boolean> ended) {
     boolean isLast = world.isOver;
+    if (world.shared != null) {
+      world.jobs = world.shared.known();
+    }
     // Figures do not say which reset they follow.
     List<Recorder.Begun<QueueCall>> begun =
         IntStream.range(0, group.isReset() && !isLast ? 0 : world.jobs.partitions())
@@ -322,12 +326,12 @@ final class QueueOperator {
   private String queueOf(QueueWorld.Group group, int partition) {
     QueueStart start = QueueStart.getDefaultInstance();
     String queue = group.name();
-    if (group.isReset()) {
+    if (group.isReset() || world.shared != null) {
       MetadataImage image = Objects.requireNonNull(world.cluster).image();
       start =
           Objects.requireNonNull(QueueImage.find(image, group.name(), world.jobs.name()))
               .start(partition);
-      queue = group.queue(start.getId());
+      queue = group.isReset() ? group.queue(start.getId()) : queue;
     }
     world.lanes.put(new QueueWorld.Lane(group, queue, partition), start.getOffset());
     return queue;

@@ -42,7 +42,7 @@ public record QueueOptions(long pauseMillis, int groups, int workers, boolean tr
 
   @Override
   public @Nullable Workload start(ClientWorld world, @Nullable SimCluster cluster) {
-    return QueueWorkload.start(new QueueWorld(world, cluster, this));
+    return QueueWorkload.start(new QueueWorld(world, cluster, this, null));
   }
 
   @Override

@@ -30,6 +30,10 @@ record QueueResults(QueueWorld world, Caller caller) {
         number(record, "partition"),
         new DeadLetter(number(record, "offset"), number(record, "delivery.count")));
     world.clients.counts().add("queue dead letter", "ok");
+    if (world.shared != null) {
+      world.shared.deadLettered(number(record, "partition"), number(record, "offset"), record);
+      return;
+    }
     boolean isTrimmed =
         world.options.trims() && !QueueWorld.header(record, "almadia-record-omitted").isEmpty();
     if (!isTrimmed && Value.decode(record.getValue().toByteArray()).damaged()) {

@@ -76,7 +76,7 @@ final class QueueWorker {
     this.isOver = isOver;
     this.world = world;
     this.group = group;
-    this.caller = world.clients.newCaller();
+    this.caller = world.newCaller();
     this.random = caller.random();
     this.leaseMillis = group.config().getLeaseMs();
   }
@@ -161,6 +161,9 @@ final class QueueWorker {
 
   private Delivery deliveryOf(LeasedRecord leased) {
     Record record = leased.getRecord();
+    if (world.shared != null) {
+      world.shared.delivered(leased);
+    }
     String due =
         group.config().getScheduled() ? QueueWorld.header(record, QueueWorld.DELIVER_AT) : "";
     return new Delivery(
@@ -195,6 +198,9 @@ final class QueueWorker {
 
   private Wish ending(Lease lease) {
     Action action = random.chance(0.5) ? Action.ACCEPT : random.pick(ENDINGS);
+    if (action == Action.POSTPONE && !world.hasJobControl()) {
+      return new Wish(lease, Action.RETURN, -1);
+    }
     if (action == Action.POSTPONE) {
       return new Wish(lease, action, world.options.delays() ? random.below(DELAY_MILLIS_MAX) : 0);
     }

@@ -10,6 +10,7 @@ import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.ClientEnvironment;
 import dev.almadia.simulation.workload.KnownTopic;
 import dev.almadia.simulation.workload.Workload;
+import dev.almadia.simulation.workload.WorkloadTopic;
 import dev.almadia.simulation.workload.admin.TopicCreation;
 import dev.almadia.simulation.workload.admin.TopicSlot;
 import dev.almadia.simulation.workload.read.FinalReads;
@@ -29,13 +30,14 @@ import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.TransactionServiceGrpc;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Creates queue groups and their clients, and drains them on the healed cluster. */
-final class QueueWorkload implements Workload {
+public final class QueueWorkload implements Workload {
   private static final long WAIT_MILLIS_MAX = 60_000;
   private static final long LATE_MILLIS_MAX = 180_000;
   private static final long POLL_MILLIS = 500;
@@ -57,7 +59,7 @@ final class QueueWorkload implements Workload {
   private QueueWorkload(QueueWorld world) {
     this.world = world;
     this.environment = world.clients.environment();
-    this.caller = world.clients.newCaller();
+    this.caller = world.newCaller();
     this.operator = new QueueOperator(world, caller);
     this.results = new QueueResults(world, caller);
     aheadMillis.accept(0);
@@ -67,6 +69,56 @@ final class QueueWorkload implements Workload {
   static @Nullable Workload start(QueueWorld world) {
     QueueWorkload workload = new QueueWorkload(world);
     return workload.setUp() ? workload : null;
+  }
+
+  /**
+   * Prepares queues on a shared topic, which need not exist yet. Returns null after a violation.
+   *
+   * @param isUpgraded whether all brokers use the newest feature level
+   */
+  public static @Nullable QueueWorkload prepare(
+      WorkloadTopic topic, QueueOptions options, BooleanSupplier isUpgraded) {
+    var world =
+        new QueueWorld(topic.world(), topic.cluster(), options, new SharedJobs(topic, isUpgraded));
+    var workload = new QueueWorkload(world);
+    if (workload.createTopic(world.results, 1) == null) {
+      workload.environment.broken("G11", "a new cluster creates topics", world.results);
+      return null;
+    }
+    return workload;
+  }
+
+  /** Creates the prepared groups, also under faults, and starts their clients. */
+  public Workload join() {
+    world.jobs = Objects.requireNonNull(world.shared).known();
+    watchClocks();
+    addGroup();
+    return this;
+  }
+
+  private void addGroup() {
+    if (hasAllGroups()) {
+      operator.start();
+      return;
+    }
+    QueueWorld.Group group = drawGroup(world.groups.size() + 1);
+    repeat(
+        ended -> create(group, ended),
+        () -> {
+          world.groups.add(group);
+          startWorkers(group);
+          addGroup();
+        });
+  }
+
+  private boolean hasAllGroups() {
+    return world.groups.size() == world.options.groups();
+  }
+
+  private void startWorkers(QueueWorld.Group group) {
+    for (int i = 0; i < world.options.workers(); i++) {
+      new QueueWorker(world, group, () -> world.isOver).receive();
+    }
   }
 
   private boolean setUp() {
@@ -86,9 +138,7 @@ final class QueueWorkload implements Workload {
       if (!repeat("G11", "a new cluster creates queue groups", ended -> create(group, ended))) {
         return false;
       }
-      for (int i = 0; i < world.options.workers(); i++) {
-        new QueueWorker(world, group, () -> world.isOver).receive();
-      }
+      startWorkers(group);
     }
     world.clients.counts().expect("queue accept", "applied");
     operator.start();
@@ -141,7 +191,7 @@ final class QueueWorkload implements Workload {
               .build();
     }
     return new QueueWorld.Group(
-        environment.prefix() + "workers-" + number, config, number > 1 && world.cluster != null);
+        world.prefix() + "workers-" + number, config, number > 1 && world.cluster != null);
   }
 
   private void create(QueueWorld.Group group, Consumer<Boolean> ended) {
@@ -173,7 +223,10 @@ final class QueueWorkload implements Workload {
   @Override
   public boolean settle(List<Integer> healthy) {
     world.healthy = healthy;
-    boolean isDrained = areCallsOver() && drains();
+    boolean isDrained =
+        await("G11", "a healed cluster creates queue groups", WAIT_MILLIS_MAX, this::hasAllGroups)
+            && areCallsOver()
+            && drains();
     world.isOver = true;
     boolean isSettled =
         isDrained
@@ -182,6 +235,9 @@ final class QueueWorkload implements Workload {
             && repeat("G11", "results can be read", this::readResults)
             && world.groups.stream().allMatch(this::drainsLateJobs);
     world.lanes.forEach(this::noteSettings);
+    if (world.shared != null) {
+      return isSettled && world.shared.judge(caller);
+    }
     FinalReads reads = new FinalReads(caller, healthy);
     reads.start(List.of(world.jobs));
     return isSettled && await("G11", "jobs can be read", WAIT_MILLIS_MAX, reads::isDone);
@@ -310,7 +366,11 @@ final class QueueWorkload implements Workload {
   private boolean repeat(String guarantee, String rule, Consumer<Consumer<Boolean>> attempt) {
     boolean[] isDone = {false};
     repeat(attempt, () -> isDone[0] = true);
-    return await(guarantee, rule, WAIT_MILLIS_MAX, () -> isDone[0]);
+    return await(
+        guarantee,
+        rule,
+        WAIT_MILLIS_MAX + (world.shared == null ? 0 : world.shared.drainMillis()),
+        () -> isDone[0]);
   }
 
   private void repeat(Consumer<Consumer<Boolean>> attempt, Runnable done) {

@@ -71,11 +71,35 @@ final class QueueWorld {
   String lastProblem = "none";
   boolean isOver;
 
-  QueueWorld(ClientWorld clients, @Nullable SimCluster cluster, QueueOptions options) {
+  /** Null if the queues have their topic to themselves. */
+  final @Nullable SharedJobs shared;
+
+  final Recorder recorder;
+
+  QueueWorld(
+      ClientWorld clients,
+      @Nullable SimCluster cluster,
+      QueueOptions options,
+      @Nullable SharedJobs shared) {
+    this.shared = shared;
+    this.recorder = shared == null ? clients.recorder() : shared.recorder;
     this.clients = clients;
     this.cluster = cluster;
     this.options = options;
-    this.results = clients.environment().prefix() + "queue-results";
+    this.results = prefix() + "queue-results";
+  }
+
+  Caller newCaller() {
+    return shared == null ? clients.newCaller() : shared.topic.newCaller();
+  }
+
+  String prefix() {
+    return shared == null ? clients.environment().prefix() : shared.topic.prefix();
+  }
+
+  /** Whether jobs can be postponed and changed. */
+  boolean hasJobControl() {
+    return shared == null || shared.isUpgraded.getAsBoolean();
   }
 
   <Q, R> void call(
@@ -111,12 +135,8 @@ final class QueueWorld {
 
   Recorder.Begun<QueueCall> begin(
       Caller caller, String queue, int partition, QueueCall.Content content) {
-    return clients
-        .recorder()
-        .begin(
-            caller.client(),
-            0,
-            call -> new QueueCall(call, queue, jobs.partition(partition), content));
+    return recorder.begin(
+        caller.client(), 0, call -> new QueueCall(call, queue, jobs.partition(partition), content));
   }
 
   /**
@@ -150,7 +170,7 @@ final class QueueWorld {
     clients
         .counts()
         .add(
-            "queue " + kind,
+            (shared == null ? "queue " : "shared queue ") + kind,
             result == Result.NOT_APPLIED ? "refused" : result.name().toLowerCase(Locale.ROOT));
   }
 
