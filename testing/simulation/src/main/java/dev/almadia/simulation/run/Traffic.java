@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.run;
 
+import dev.almadia.simulation.workload.OperationCounts;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -19,7 +20,10 @@ final class Traffic {
   private Traffic() {}
 
   static long all(SortedMap<String, Long> operations) {
-    return operations.values().stream().mapToLong(Long::longValue).sum();
+    return operations.entrySet().stream()
+        .filter(one -> !one.getKey().startsWith(OperationCounts.PAIR + " "))
+        .mapToLong(Map.Entry::getValue)
+        .sum();
   }
 
   /** Counts the operations that were applied, ok or duplicates. */

@@ -98,6 +98,11 @@ public final class Scenario {
     return this;
   }
 
+  Scenario lasting(long millis) {
+    faultMillis = millis;
+    return this;
+  }
+
   Scenario withSecurity() {
     isSecure = true;
     return this;
@@ -187,7 +192,7 @@ public final class Scenario {
 
   /** Whether a run has a light plain load, and no quiet period. */
   public boolean isShort() {
-    return faultMillis == SHORT_FAULT_MILLIS;
+    return faultMillis < FAULT_MILLIS;
   }
 
   /** The variant that a seed runs. */

@@ -26,7 +26,7 @@ final class SecureScenario {
   private SecureScenario() {}
 
   /** Leaves out bit flips on the wire: TLS turns them into broken connections. */
-  private static List<FaultKind> overTls(List<FaultKind> kinds) {
+  static List<FaultKind> overTls(List<FaultKind> kinds) {
     return kinds.stream().filter(kind -> !kind.name().equals("wire-flips")).toList();
   }
 
