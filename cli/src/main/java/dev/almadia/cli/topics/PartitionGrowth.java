@@ -187,12 +187,9 @@ final class PartitionGrowth {
   /** The queue groups that have unfinished records below these ends, or may have. */
   private List<String> unfinished(List<String> groups, List<ResolvedOffset> ends) {
     Map<Integer, Long> endOffsets = new HashMap<>();
-    ends.forEach(end -> endOffsets.put(end.getPartition(), end.getOffset()));
+    ends.forEach(end -> endOffsets.put(end.getPartition(), logEnd(end)));
     Predicate<QueuePartition> isBehind =
-        one ->
-            one.hasFailure()
-                || (one.getStats().getBacklog() > 0
-                    && one.getOldestOffset() < endOffsets.getOrDefault(one.getPartition(), 0L));
+        one -> isBehind(one, endOffsets.getOrDefault(one.getPartition(), 0L));
     return groups.stream()
         .filter(
             group ->
@@ -201,6 +198,20 @@ final class PartitionGrowth {
                     .flatMap(queue -> queue.getPartitionsList().stream())
                     .anyMatch(isBehind))
         .toList();
+  }
+
+  /** The backlog leaves out the records behind an open Kafka transaction. */
+  static boolean isBehind(QueuePartition queue, long endOffset) {
+    return queue.hasFailure()
+        || queue.getEndOffset() < endOffset
+        || (queue.getStats().getBacklog() > 0 && queue.getOldestOffset() < endOffset);
+  }
+
+  /**
+   * The latest offset stops at an open Kafka transaction. Brokers before 0.3.0 give only that one.
+   */
+  static long logEnd(ResolvedOffset latest) {
+    return Math.max(latest.getOffset(), latest.getLogEndOffset());
   }
 
   private List<ResolvedOffset> ends() {
@@ -221,8 +232,8 @@ final class PartitionGrowth {
       for (ResolvedOffset end : ends) {
         long next =
             Math.max(end.getLogStartOffset(), committed.getOrDefault(end.getPartition(), 0L));
-        if (next < end.getOffset()) {
-          unread.merge(group, end.getOffset() - next, Long::sum);
+        if (next < logEnd(end)) {
+          unread.merge(group, logEnd(end) - next, Long::sum);
         }
       }
     }
