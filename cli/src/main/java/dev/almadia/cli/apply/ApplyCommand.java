@@ -8,6 +8,7 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.operations.WaitOptions;
 import dev.almadia.cli.schemas.SchemaHints;
 import dev.almadia.cli.text.Units;
+import dev.almadia.cli.topics.FeatureWarnings;
 import dev.almadia.client.AlmadiaClient;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -73,7 +74,13 @@ public final class ApplyCommand extends ClientCommand {
         return ExitCode.OK;
       }
       SchemaHints hints = new SchemaHints(client, console);
-      changes.forEach(change -> hints.warnOfSettings(change.after(), change.changedSettings()));
+      for (TopicChange change : changes) {
+        hints.warnOfSettings(change.after(), change.changedSettings());
+        FeatureWarnings.ofSettings(change.after(), change.changedSettings(), console);
+        if (change.startsCompaction()) {
+          FeatureWarnings.ofCompaction(client.admin(), change.after().getTopic(), console);
+        }
+      }
       if (check || planned.dryRun) {
         console.say(view.summary() + "; nothing was changed");
         return check ? ExitCode.PRECONDITION : ExitCode.OK;

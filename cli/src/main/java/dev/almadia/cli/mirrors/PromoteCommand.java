@@ -105,6 +105,9 @@ final class PromoteCommand extends MirrorCommand {
                       + MirrorView.notes(done, List.of()));
       if (done.isEmpty()) {
         console.say("the mirror has no topics");
+      } else {
+        console.say(
+            "a mirror copies no sequences or record ids, so a resend across the move is stored again");
       }
       return done.stream().allMatch(MirrorView::isPromoted) ? ExitCode.OK : ExitCode.PARTLY_DONE;
     }

@@ -104,6 +104,7 @@ final class RestoreCommand extends AdminCommand {
     }
     console.say(
         "the partition forgets sequences and record ids; producers with an id of their own must be opened again");
+    console.say(RestoredTopics.TORN_TRANSACTIONS);
     return RestoredTopics.exitCode(restored, console);
   }
 }

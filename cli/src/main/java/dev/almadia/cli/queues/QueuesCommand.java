@@ -6,6 +6,7 @@ import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Json;
+import dev.almadia.cli.topics.FeatureWarnings;
 import dev.almadia.client.Admin;
 import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.CreateQueueGroupRequest;
@@ -98,6 +99,7 @@ public final class QueuesCommand {
               .build();
       QueueGroup created = admin.queues().create(request);
       output().one(created, QueueTables.settings(created));
+      FeatureWarnings.ofQueues(admin, group, topics, console);
       console.hint(
           "start a worker with: almadia queues work "
               + ShellWords.quote(group)
@@ -208,6 +210,7 @@ public final class QueuesCommand {
             "removing a topic deletes the group's progress in it, and needs --yes");
       }
       QueueGroup changed = admin.queues().update(request);
+      FeatureWarnings.ofQueues(admin, group, added, console);
       output().one(changed, QueueTables.settings(changed));
       return ExitCode.OK;
     }

@@ -21,6 +21,10 @@ public final class RestoredTopics {
   public static final String HISTORY_HELP =
       "Which history to read, if data directories were put back or cloned (default 1)";
 
+  /** Holds for every kind of restore. */
+  public static final String TORN_TRANSACTIONS =
+      "a restored partition ends at its own last upload, so a transaction may come back in part";
+
   private static final int PAUSE_SECONDS = 10;
   private static final int PARTITIONS_SHOWN_MAX = 20;
 
@@ -130,6 +134,10 @@ public final class RestoredTopics {
     if (isCreated && topics.stream().anyMatch(topic -> topic.getBytes() > 0)) {
       console.say(
           "keep the source in the object store until 'almadia topics describe' shows nothing left to copy");
+    }
+    if (topics.stream().anyMatch(topic -> topic.getBytes() > 0)) {
+      console.say(TORN_TRANSACTIONS);
+      console.say("a restore forgets sequences and record ids, so a resend is stored again");
     }
     boolean unused = sayRetention(topics, isCreated, console);
     topics.stream()

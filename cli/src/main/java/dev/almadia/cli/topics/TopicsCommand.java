@@ -204,6 +204,7 @@ public final class TopicsCommand {
         output().one(created, table(List.of(created)));
         NoBackup.warn(client.admin(), created, console);
         new SchemaHints(client, console).warnOfSettings(created, config.keySet());
+        FeatureWarnings.ofSettings(created, config.keySet(), console);
       }
       console.say(
           validateOnly
@@ -452,6 +453,9 @@ public final class TopicsCommand {
             change.confirm(client.admin(), request.build());
           }
         }
+        if (TopicConfigs.isCompacted(changed.getConfig())) {
+          FeatureWarnings.ofCompaction(client.admin(), topic, console);
+        }
         if (TopicConfigs.isCompacted(changed.getConfig()) && !validateOnly && !yes) {
           confirmCompaction(client.admin());
         }
@@ -461,6 +465,7 @@ public final class TopicsCommand {
           NoBackup.warn(client.admin(), updated, console);
         }
         new SchemaHints(client, console).warnOfSettings(updated, config.keySet());
+        FeatureWarnings.ofSettings(updated, config.keySet(), console);
       }
       console.say(validateOnly ? "valid; nothing was changed" : "changed");
       return ExitCode.OK;

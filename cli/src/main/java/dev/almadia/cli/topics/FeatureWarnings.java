@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.topics;
+
+import dev.almadia.cli.common.Console;
+import dev.almadia.cli.common.Errors;
+import dev.almadia.client.Admin;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.v1.QueueGroup;
+import dev.almadia.v1.SchemaCheck;
+import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicConfig;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Warns where one feature of a topic limits a guarantee of another. A look-up that fails gives no
+ * warning, and never fails the command. Stateless.
+ */
+public final class FeatureWarnings {
+  private FeatureWarnings() {}
+
+  /**
+   * Warns of a topic's settings.
+   *
+   * @param changed the keys of the settings that the user has changed
+   */
+  public static void ofSettings(Topic topic, Collection<String> changed, Console console) {
+    say(ofChecks(topic, changed), console);
+  }
+
+  static List<String> ofChecks(Topic topic, Collection<String> changed) {
+    TopicConfig config = topic.getConfig();
+    List<String> warnings = new ArrayList<>();
+    if (Math.max(config.getSchemaValueValue(), config.getSchemaKeyValue())
+        <= SchemaCheck.SCHEMA_CHECK_OFF_VALUE) {
+      return warnings;
+    }
+    boolean changesCheck = changed.stream().anyMatch(key -> key.startsWith("schema."));
+    if (changesCheck && config.hasMirroredFrom() && !config.getMirroredFrom().getPromoted()) {
+      warnings.add(
+          "topic '" + topic.getTopic() + "' does not check the records that its mirror copies");
+    }
+    if ((changesCheck || changed.contains("dedup.window")) && config.getDedupWindowMs() > 0) {
+      warnings.add(
+          "after a change of its schemas, topic '"
+              + topic.getTopic()
+              + "' can refuse a resend whose record id it has stored; use an idempotent producer");
+    }
+    return warnings;
+  }
+
+  /** Names the queue groups that lose records if this topic is compacted. */
+  public static void ofCompaction(Admin admin, String topic, Console console) {
+    lookUp(() -> ofCompaction(topic, admin.queues().list("", false)), console);
+  }
+
+  static List<String> ofCompaction(String topic, List<QueueGroup> groups) {
+    List<String> warnings = new ArrayList<>();
+    for (QueueGroup group : groups) {
+      if (group.getQueuesList().stream().anyMatch(queue -> queue.getTopic().equals(topic))) {
+        warnings.add(skipsJobs(group.getGroup(), topic));
+      } else if (group.getConfig().getDeadLetterTopic().equals(topic)) {
+        warnings.add(
+            "compaction of topic '"
+                + topic
+                + "' keeps only the newest dead letter of each key for queue group '"
+                + group.getGroup()
+                + "'");
+      }
+    }
+    return warnings;
+  }
+
+  /** Names the compacted ones among a queue group's new topics. */
+  public static void ofQueues(Admin admin, String group, List<String> topics, Console console) {
+    lookUp(
+        () ->
+            topics.stream()
+                .filter(topic -> TopicConfigs.isCompacted(admin.getTopic(topic).getConfig()))
+                .map(topic -> skipsJobs(group, topic))
+                .toList(),
+        console);
+  }
+
+  private static String skipsJobs(String group, String topic) {
+    return "compaction of topic '"
+        + topic
+        + "' removes an unfinished job once its key has a newer record; queue group '"
+        + group
+        + "' does not count it as lost";
+  }
+
+  private static void lookUp(Supplier<List<String>> warnings, Console console) {
+    List<String> found;
+    try {
+      found = warnings.get();
+    } catch (AlmadiaException e) {
+      // The user may lack the right, and brokers before 0.3.0 have no queues.
+      return;
+    }
+    say(found, console);
+  }
+
+  private static void say(List<String> warnings, Console console) {
+    warnings.forEach(text -> console.say("almadia: warning: " + Errors.oneLine(text)));
+  }
+}
