@@ -29,6 +29,8 @@ import picocli.CommandLine.Option;
     subcommands = {ClusterUpgradeCommand.Status.class, ClusterUpgradeCommand.Finish.class})
 @SuppressWarnings("unused") // Read by picocli.
 final class ClusterUpgradeCommand {
+  private static final int LEVEL_OF_0_3 = 2;
+
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
@@ -78,6 +80,10 @@ final class ClusterUpgradeCommand {
       Upgrade upgrade = admin.upgrade();
       output().one(upgrade, table(upgrade));
       console.say(next(upgrade));
+      if (isUnderWay(upgrade) && upgrade.getFeatureLevel() == LEVEL_OF_0_3) {
+        console.say(
+            "until the upgrade is finished, backups lack queue groups, and record ids remove no duplicates for idempotent producers");
+      }
       return ExitCode.OK;
     }
   }

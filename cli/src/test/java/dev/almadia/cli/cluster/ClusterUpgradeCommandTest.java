@@ -120,4 +120,13 @@ class ClusterUpgradeCommandTest {
     assertThat(run.out()).contains("healthy");
     assertThat(run.err()).contains("the upgrade to 2.0 is not finished; do it");
   }
+
+  @Test
+  void theStatusNamesTheGuaranteesThatWait() {
+    membership.upgrade =
+        underWay(List.of()).toBuilder().setFeatureLevel(2).setAvailableLevel(3).build();
+
+    assertThat(cli.run("cluster upgrade status").succeeds().err())
+        .contains("backups lack queue groups");
+  }
 }
