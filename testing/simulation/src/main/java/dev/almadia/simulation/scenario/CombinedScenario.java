@@ -15,7 +15,7 @@ import java.util.List;
  * another one.
  */
 final class CombinedScenario {
-  private static final Intensity SOME = new Intensity(3, 2, 10, false);
+  private static final Intensity SOME = new Intensity(3, 8, 24, false);
 
   /** A topic needs the time to be uploaded and restored, and to be used afterwards. */
   private static final long FAULT_MILLIS = 18_000;
