@@ -309,6 +309,7 @@ public final class Scenarios {
                   MIX)
               .withWorkload(IdleWorkload::start)
               .withVariants(IdleScenario::draw),
+          CombinedScenario.create(),
           Scenario.of("tiny", "the mix with tiny limits everywhere", MIX)
               .with(new ClusterHints(List.of(), true, 0, false, false)));
 
