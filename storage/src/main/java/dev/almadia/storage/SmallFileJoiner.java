@@ -40,6 +40,7 @@ final class SmallFileJoiner {
   private static final int JOIN_PACE = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(SmallFileJoiner.class);
+  private static final String LEVEL_0_FILES = "rocksdb.num-files-at-level0";
   private static final String LEVEL_1_FILES = "rocksdb.num-files-at-level1";
 
   private final RocksFiles files;
@@ -48,6 +49,7 @@ final class SmallFileJoiner {
   private final TableFileTasks work;
   private final long joinedBytes;
   private final long journalFileBytes;
+  private final int level0FilesMax;
   private int journalFiles;
   private boolean isSearchDue;
 
@@ -61,6 +63,8 @@ final class SmallFileJoiner {
   SmallFileJoiner(RocksFiles files, StoreOptions sizes, TableFileTasks work) {
     this.files = files;
     this.work = work;
+    // Twice the number that starts a compaction.
+    this.level0FilesMax = 4 * sizes.level0Files();
     this.joinedBytes = sizes.fileBytes() / 4;
     this.journalFileBytes = sizes.journalFileBytes();
     this.smallBytes = sizes.logFileBytes() / SMALL_PART;
@@ -95,10 +99,10 @@ final class SmallFileJoiner {
     }
     ColumnFamilyHandle log = logs.get(nextLog % logs.size());
     for (List<JoinPlan.Table> run : JoinPlan.runs(tablesIfMany(log), joinedBytes)) {
-      if (creditBytes <= 0) {
-        return;
-      }
       try {
+        if (creditBytes <= 0 || isCompactionBehind(logs)) {
+          return;
+        }
         compact(log, run.stream().map(JoinPlan.Table::name).toList(), run.get(0).level());
       } catch (RocksDBException e) {
         LOG.debug("the files of a long log are not joined: {}", e.getMessage());
@@ -107,6 +111,19 @@ final class SmallFileJoiner {
       creditBytes -= run.stream().mapToLong(JoinPlan.Table::bytes).sum();
     }
     nextLog = (nextLog + 1) % logs.size();
+  }
+
+  /**
+   * A join takes RocksDB's only slot for compactions, and too many files in level 0 would stall
+   * writes.
+   */
+  private boolean isCompactionBehind(List<ColumnFamilyHandle> logs) throws RocksDBException {
+    for (ColumnFamilyHandle log : logs) {
+      if (Integer.parseInt(files.db().getProperty(log, LEVEL_0_FILES)) > level0FilesMax) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private List<JoinPlan.Table> tablesIfMany(ColumnFamilyHandle log) {
