@@ -161,10 +161,11 @@ class KafkaClients:
 
 
 class Kafka(KafkaClients):
-    def __init__(self, directory, tuned=False, certs=None, settings=()):
+    def __init__(self, directory, tuned=False, certs=None, settings=(), pauses=True):
         super().__init__(directory, free_ports(6), [WarmClient(fetch()), WarmClient(fetch())], tuned, certs)
         self.admin = WarmClient(fetch())
         self.settings = settings
+        self.pauses = pauses
         self.processes = []
 
     def administer(self, *args):
@@ -191,7 +192,7 @@ class Kafka(KafkaClients):
                 "default.replication.factor=3", "auto.create.topics.enable=false",
                 # So that the disk is free again soon, and a consumer begins at once: neither changes what is measured.
                 "log.segment.delete.delay.ms=1000", "group.initial.rebalance.delay.ms=0",
-                *(f"{name}=3600000" for name in PAUSE_TIMEOUTS), *(TUNED_BROKER if self.tuned else []), *self.settings, ""]))
+                *(f"{name}=3600000" for name in PAUSE_TIMEOUTS if self.pauses), *(TUNED_BROKER if self.tuned else []), *self.settings, ""]))
             self.run("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(settings))
             self.processes.append(self.launch(b))
         self.create("ready", 3, False)

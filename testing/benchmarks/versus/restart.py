@@ -5,6 +5,7 @@ import concurrent.futures
 import time
 
 import measure
+from kafka import Kafka
 from turns import FIRST, Figures, Turns
 
 PEAK_SHARE = 1 / 3
@@ -17,8 +18,9 @@ PAUSE_SECONDS = 5
 
 def roll(turns: Turns, who: str, peak: float) -> dict[str, Figures]:
     """Returns the figures without and with the restarts. The brokers are cold afterwards."""
-    load = {**FIRST, "kind": "latency", "rate": int(peak * PEAK_SHARE)}
-    system, rate = turns.switch_to(who), load["rate"]
+    rate = int(peak * PEAK_SHARE)
+    load = {**FIRST, "kind": "latency", "rate": rate}
+    system = turns.switch_to(who)
     turns.create(who, load)
     topic = turns.topics[who]
     turns.page_cache.fill()
@@ -35,6 +37,18 @@ def roll(turns: Turns, who: str, peak: float) -> dict[str, Figures]:
     print(f"  {who}: p99 {steady['p99']:.0f} ms, and {rolled['p99']:.0f} ms with restarts in {seconds:.0f} s", flush=True)
     turns.delete(who)
     return {"steady": steady, "restart": rolled}
+
+
+def roll_kafka(directory: str, peak: float, warm_seconds: int) -> dict[str, Figures]:
+    """Starts a cluster of its own. The timeouts that let Kafka pause can keep a restarted broker from registering."""
+    kafka = Kafka(directory, tuned=True, pauses=False)
+    turns = Turns({"kafka-tuned": kafka}, 1, 8, quick=True)
+    try:
+        kafka.start()
+        turns.warm("kafka-tuned", warm_seconds)
+        return roll(turns, "kafka-tuned", peak)
+    finally:
+        kafka.stop()
 
 
 def section(results: dict[str, dict[str, Figures]]) -> list[str]:

@@ -301,10 +301,12 @@ def main():
                 soaked = turns.soak("almadia", args.soak)
                 later = {name: turns.run(name, LOADS[name], ["almadia", TUNED]) for name in REPEATED if name in results}
             if "sustained" in results and not args.tls:
-                rolls = {who: restart.roll(turns, who, median(results["sustained"][who], "rate")) for who in ("almadia", TUNED)}
+                rolls["almadia"] = restart.roll(turns, "almadia", median(results["sustained"]["almadia"], "rate"))
         finally:
             for cluster in clusters.values():
                 cluster.stop()
+        if rolls:
+            rolls[TUNED] = restart.roll_kafka(f"{directory}/rolled", median(results["sustained"][TUNED], "rate"), args.warm)
         ratios, appends = log_store(directory) if args.log_store else ({}, "")
     print(f"took {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
     files = report(facts, results, (soaked, later), warm_up, appends, args, rolls)
