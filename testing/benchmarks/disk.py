@@ -105,7 +105,7 @@ def main() -> None:
             with started(directory, 1) as system:
                 results.append({**fill(system, size), **start_and_read(system, size), **scrub(system), **retain_half(system, size)})
             print(f"  {size} GiB: {results[-1]}", flush=True)
-    rows = [[name, *(f"{each[name]:,.{0 if each[name] >= 100 else 1}f}" for each in results)] for name in results[0]]
+    rows = [[name, *(f"{each[name]:,.{0 if each[name] >= 20 else 1}f}" for each in results)] for name in results[0]]
     table = measure.table(["", *(f"{size} GiB" for size in args.gibibytes)], rows)
     text = "\n\n".join(["# Large disks", table, METHOD, measure.facts(facts)]) + "\n"
     print(text)
