@@ -25,6 +25,7 @@ import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRegularExpression;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.apache.kafka.common.errors.UnsupportedAssignorException;
 import org.junit.jupiter.api.AfterAll;
@@ -179,7 +180,16 @@ class ConsumerProtocolTest {
     awaitShares(8, List.of(classic));
     KafkaConsumer<String, String> modern = member(group);
     awaitShares(4, List.of(classic, modern));
-    classic.commitSync();
+    // A cooperative member joins again after its revocation. Until then, its own client refuses to
+    // commit.
+    await()
+        .pollInSameThread()
+        .ignoreException(RebalanceInProgressException.class)
+        .untilAsserted(
+            () -> {
+              classic.poll(Duration.ofMillis(10));
+              classic.commitSync();
+            });
     assertThat(describe(group).members())
         .extracting(one -> one.upgraded().orElseThrow())
         .containsExactlyInAnyOrder(true, false);
