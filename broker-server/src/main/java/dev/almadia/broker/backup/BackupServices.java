@@ -27,11 +27,7 @@ public final class BackupServices implements BackupCalls {
       ControlParts parts, SegmentJobs segments, Contents contents, PositionLookup positions) {
     this.catalogs =
         new Catalogs(
-            parts.context(),
-            parts.partitions().segments().bucket(),
-            contents.groups(),
-            contents.queues(),
-            contents.schemas());
+            parts.context(), parts.partitions().segments().bucket(), segments.sources(), contents);
     this.restore = new ClusterRestore(parts, contents.groups(), positions, contents.schemas());
     this.discard = new HistoryDiscard(parts, segments, catalogs);
   }

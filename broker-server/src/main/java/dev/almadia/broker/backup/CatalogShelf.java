@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.broker.partition.segment.ListedSources;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.Document;
 import dev.almadia.broker.partition.tier.Documents;
@@ -24,12 +25,13 @@ import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStore.Item;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -64,15 +66,17 @@ final class CatalogShelf {
 
   private final BrokerContext broker;
   private final Bucket bucket;
+  private final ListedSources sources;
   private final ObjectKeys keys;
   private final long term;
 
   /** The catalogs without an epoch that are known to be of this history. */
   private final Set<String> trusted = ConcurrentHashMap.newKeySet();
 
-  CatalogShelf(BrokerContext broker, Bucket bucket, long term) {
+  CatalogShelf(BrokerContext broker, Bucket bucket, ListedSources sources, long term) {
     this.broker = broker;
     this.bucket = bucket;
+    this.sources = sources;
     this.keys = bucket.keys();
     this.term = term;
   }
@@ -202,13 +206,18 @@ final class CatalogShelf {
             .toList();
     return old.isEmpty() && deleted.isEmpty()
         ? CompletableFuture.completedFuture(Ok.OK)
-        : bucket
-            .run(
-                Lane.SWEEPS,
-                store -> {
-                  int unused = deleteFolders(store, deleted, bucket.references()::read);
-                  old.forEach(catalog -> Documents.delete(store, catalog));
-                })
+        : sources
+            .recent()
+            .thenCompose(
+                listed ->
+                    bucket.run(
+                        Lane.SWEEPS,
+                        store -> {
+                          int unused =
+                              deleteFolders(
+                                  store, deleted, () -> bucket.references().read(store, listed));
+                          old.forEach(catalog -> Documents.delete(store, catalog));
+                        }))
             .thenApply(
                 ok -> {
                   // Only now is it known that the deletions have reached the right store.
@@ -219,37 +228,39 @@ final class CatalogShelf {
 
   /** Deletes the catalogs and folders of other histories, as an operator has decided. */
   CompletableFuture<DiscardObjectsResponse> discard() {
-    return inspect()
+    return sources
+        .now()
         .thenCompose(
-            found ->
-                bucket.call(
-                    Lane.SWEEPS,
-                    store -> {
-                      int kept =
-                          deleteFolders(
-                              store, found.foreignFolders(), bucket.references()::readNow);
-                      found.foreignRegistries().forEach(one -> Documents.delete(store, one));
-                      for (Document catalog : found.foreign()) {
-                        Documents.delete(store, catalog);
-                        // The note may be newer than the listing.
-                        store.delete(catalog.key() + ObjectKeys.NOTE);
-                      }
-                      return DiscardObjectsResponse.newBuilder()
-                          .setDiscarded(found.foreignCount() - kept)
-                          .setKept(kept)
-                          .build();
-                    }));
+            listed ->
+                inspect()
+                    .thenCompose(
+                        found -> bucket.call(Lane.SWEEPS, store -> discard(store, found, listed))));
+  }
+
+  private DiscardObjectsResponse discard(
+      ObjectStore store, Found found, Map<Long, Set<String>> listed) {
+    int kept =
+        deleteFolders(
+            store, found.foreignFolders(), () -> bucket.references().readNow(store, listed));
+    found.foreignRegistries().forEach(one -> Documents.delete(store, one));
+    for (Document catalog : found.foreign()) {
+      Documents.delete(store, catalog);
+      // The note may be newer than the listing.
+      store.delete(catalog.key() + ObjectKeys.NOTE);
+    }
+    return DiscardObjectsResponse.newBuilder()
+        .setDiscarded(found.foreignCount() - kept)
+        .setKept(kept)
+        .build();
   }
 
   /** Returns how many folders stay, because a restored partition reads there. */
   private int deleteFolders(
-      ObjectStore store,
-      List<Long> raftGroupIds,
-      Function<ObjectStore, References.Needed> references) {
+      ObjectStore store, List<Long> raftGroupIds, Supplier<References.Needed> references) {
     if (raftGroupIds.isEmpty()) {
       return 0;
     }
-    References.Needed needed = references.apply(store);
+    References.Needed needed = references.get();
     List<String> unneeded =
         raftGroupIds.stream().map(keys::folder).filter(folder -> !needed.hasAnyIn(folder)).toList();
     unneeded.forEach(folder -> deleteAll(store, folder));

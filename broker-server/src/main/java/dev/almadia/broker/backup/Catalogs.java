@@ -4,7 +4,6 @@ package dev.almadia.broker.backup;
 import com.google.common.collect.Lists;
 import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.config.ObjectStoreConfig;
-import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Lineage;
@@ -13,12 +12,12 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.broker.partition.segment.ListedSources;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.Document;
 import dev.almadia.broker.partition.tier.Documents;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.StoreMarker;
-import dev.almadia.broker.queue.QueueServices;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Retryable;
@@ -59,6 +58,7 @@ public final class Catalogs {
 
   private final ControlContext broker;
   private final Bucket bucket;
+  private final ListedSources sources;
   private final CatalogContent content;
   private final SchemaLog schemas;
   private final ObjectStoreConfig config;
@@ -69,14 +69,14 @@ public final class Catalogs {
   public Catalogs(
       ControlContext broker,
       Bucket bucket,
-      GroupCalls groups,
-      QueueServices queues,
-      SchemaLog schemas) {
-    this.schemas = schemas;
+      ListedSources sources,
+      BackupServices.Contents contents) {
+    this.sources = sources;
+    this.schemas = contents.schemas();
     this.broker = broker;
     this.bucket = bucket;
     this.config = bucket.config();
-    this.content = new CatalogContent(broker, groups, queues, config);
+    this.content = new CatalogContent(broker, contents.groups(), contents.queues(), config);
   }
 
   /** Begins to take turns, until the broker ends. */
@@ -182,7 +182,7 @@ public final class Catalogs {
 
     Term(long number) {
       this.number = number;
-      this.shelf = new CatalogShelf(broker, bucket, number);
+      this.shelf = new CatalogShelf(broker, bucket, sources, number);
     }
 
     CompletableFuture<Ok> turn() {

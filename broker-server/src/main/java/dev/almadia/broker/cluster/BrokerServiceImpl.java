@@ -32,6 +32,8 @@ import dev.almadia.internal.v1.GetReplicasResponse;
 import dev.almadia.internal.v1.GroupHandOver;
 import dev.almadia.internal.v1.HandOverGroupsRequest;
 import dev.almadia.internal.v1.HandOverGroupsResponse;
+import dev.almadia.internal.v1.ListSourcesRequest;
+import dev.almadia.internal.v1.ListSourcesResponse;
 import dev.almadia.internal.v1.MeasureRetentionRequest;
 import dev.almadia.internal.v1.MeasureRetentionResponse;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -235,6 +237,11 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   @Override
   public void repairObject(RepairObjectRequest request, StreamObserver<RepairObjectResponse> out) {
     Answers.sendWhenDone(out, segments.copies().repairObject(request));
+  }
+
+  @Override
+  public void listSources(ListSourcesRequest request, StreamObserver<ListSourcesResponse> out) {
+    Answers.sendWhenDone(out, segments.sources().serve(request));
   }
 
   @Override

@@ -17,8 +17,10 @@ import dev.almadia.internal.v1.Segment;
 import dev.almadia.storage.objects.ObjectStore;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
  * Deletes the objects in one partition's folder that are provably its own and unneeded, in one term
@@ -43,18 +45,20 @@ final class ObjectSweep {
   private final Bucket bucket;
   private final Partition partition;
   private final Inspector inspector;
+  private final ListedSources sources;
 
   /** When the oldest manifest was written that no sweep has gone by. */
   private long unsweptMs = Long.MAX_VALUE;
 
   private boolean isWaiting;
 
-  ObjectSweep(SegmentWork work, Partition partition, Inspector inspector) {
+  ObjectSweep(SegmentWork work, Partition partition, Inspector inspector, ListedSources sources) {
     this.work = work;
     this.broker = work.broker;
     this.bucket = work.bucket;
     this.partition = partition;
     this.inspector = inspector;
+    this.sources = sources;
   }
 
   void noteManifest(long writtenMs) {
@@ -143,11 +147,12 @@ final class ObjectSweep {
   private CompletableFuture<Boolean> delete(Plan plan) {
     String folder = folder();
     return afterBarrier(
-            store -> {
+            sources.recent(),
+            (store, listed) -> {
               if (hasForeignCatalog(store)) {
                 return Outcome.OTHER_HISTORY;
               }
-              References.Needed needed = bucket.references().read(store);
+              References.Needed needed = bucket.references().read(store, listed);
               if (needed.folders().contains(folder)) {
                 return Outcome.REFERENCED;
               }
@@ -186,11 +191,16 @@ final class ObjectSweep {
     return names.size() - keys.size();
   }
 
-  private <T> CompletableFuture<T> afterBarrier(Function<ObjectStore, T> request) {
+  private <T> CompletableFuture<T> afterBarrier(
+      CompletableFuture<Map<Long, Set<String>>> asked,
+      BiFunction<ObjectStore, Map<Long, Set<String>>, T> request) {
     return work.onThread(
-        broker
-            .metadataBarrier(broker.deadlineAfter(BARRIER_MS))
-            .thenCompose(ok -> bucket.call(Lane.SWEEPS, request)));
+        asked.thenCompose(
+            listed ->
+                broker
+                    .metadataBarrier(broker.deadlineAfter(BARRIER_MS))
+                    .thenCompose(
+                        ok -> bucket.call(Lane.SWEEPS, store -> request.apply(store, listed)))));
   }
 
   /** Deletes the objects of other histories, as an operator has decided. */
@@ -202,7 +212,9 @@ final class ObjectSweep {
                 found.foreignCount() == 0
                     ? CompletableFuture.completedFuture(DiscardObjectsResponse.getDefaultInstance())
                     : afterBarrier(
-                        store -> discard(store, bucket.references().readNow(store), found)));
+                        sources.now(),
+                        (store, listed) ->
+                            discard(store, bucket.references().readNow(store, listed), found)));
   }
 
   private DiscardObjectsResponse discard(

@@ -69,7 +69,7 @@ final class PartitionBackup {
     this.term = term;
     this.inspector = new Inspector(work, partition, term);
     this.manifests = new Manifests(work, partition, inspector);
-    this.sweep = new ObjectSweep(work, partition, inspector);
+    this.sweep = new ObjectSweep(work, partition, inspector, jobs.sources());
     this.scrub = jobs.scrub.new Rotation(partition, this::isReady);
     this.uploads =
         new Uploads(

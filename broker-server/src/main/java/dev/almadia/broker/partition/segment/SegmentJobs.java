@@ -44,6 +44,7 @@ public final class SegmentJobs implements AutoCloseable {
   final SegmentWork.Turns passes;
   private final BrokerContext broker;
   private final SegmentCopies copies;
+  private final ListedSources sources;
   private final LeaderDuties<Duty> duties;
 
   /** The logged bytes of the last turn's partitions. */
@@ -70,6 +71,7 @@ public final class SegmentJobs implements AutoCloseable {
     this.duties = new LeaderDuties<>(broker, work.thread, new Owner());
     this.builds = new SegmentBuilds(work);
     this.copies = new SegmentCopies(work, builds);
+    this.sources = new ListedSources(work);
     this.writes = work.new Turns(1);
     this.passes = work.new Turns(1);
     Metric.COMPACTION_LATE_TIME.read(broker.meters(), this, jobs -> jobs.lateMs / 1e3);
@@ -94,6 +96,10 @@ public final class SegmentJobs implements AutoCloseable {
 
   public SegmentCopies copies() {
     return copies;
+  }
+
+  public ListedSources sources() {
+    return sources;
   }
 
   /** Compacts a partition that this broker leads, up to a confirmed view's end. */

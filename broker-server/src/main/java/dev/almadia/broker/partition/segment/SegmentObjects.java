@@ -94,8 +94,16 @@ final class SegmentObjects {
         bucket.run(
             Lane.COPIES,
             store -> {
-              readWhole(store, segment.getSource(), segment);
-              store.copy(segment.getSource(), key);
+              try {
+                readWhole(store, segment.getSource(), segment);
+                store.copy(segment.getSource(), key);
+              } catch (ObjectStoreException e) {
+                // Another history, or an earlier leader, may have copied it before it went.
+                if (e.reason() == ObjectStoreException.Reason.UNAVAILABLE
+                    || !isIntact(store, key, segment)) {
+                  throw e;
+                }
+              }
             }));
   }
 
@@ -173,6 +181,18 @@ final class SegmentObjects {
               }
               return thrown == null;
             });
+  }
+
+  private static boolean isIntact(ObjectStore store, String key, Segment segment) {
+    try {
+      readWhole(store, key, segment);
+      return true;
+    } catch (ObjectStoreException e) {
+      if (e.reason() == ObjectStoreException.Reason.UNAVAILABLE) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   private static void readWhole(ObjectStore store, String key, Segment segment) {

@@ -25,6 +25,9 @@ final class Uploads {
   /** The segments that are in the partition's folder, and not marked yet. */
   private final Set<String> stored = new HashSet<>();
 
+  /** The segments for which a copy has found neither the source nor an earlier copy. */
+  private final Set<String> failed = new HashSet<>();
+
   /** No segment before this offset waits for a copy. */
   private long copiedBefore;
 
@@ -58,7 +61,7 @@ final class Uploads {
         copying.start(
             work.objects
                 .copy(partition, next)
-                .thenApply(isCopied -> isCopied && stored.add(next.getName())),
+                .thenApply(isCopied -> (isCopied ? stored : failed).add(next.getName())),
             0);
       }
     }
@@ -81,7 +84,8 @@ final class Uploads {
       if (segment.getSource().isEmpty()) {
         copiedBefore = hasPassed ? copiedBefore : segment.getEndOffset();
       } else if (stored.contains(segment.getName())
-          || partition.segments().lostObjects().contains(segment)) {
+          || (failed.contains(segment.getName())
+              && partition.segments().lostObjects().contains(segment))) {
         hasPassed = true;
       } else {
         return segment;

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A restored partition writes its first manifest when it has adopted all segments, and then only
  * loses references. So an older manifest has all that a later one has, and an old answer is safe.
+ * That holds within one history. So a partition of this cluster must also show its own list.
  */
 public final class References {
   /** The objects, and the whole folders, that must stay. */
@@ -49,6 +50,12 @@ public final class References {
 
     public boolean hasAnyIn(String folder) {
       return folders.contains(folder) || keys.stream().anyMatch(key -> key.startsWith(folder));
+    }
+
+    private void add(@Nullable Set<String> more) {
+      if (more != null) {
+        keys.addAll(more);
+      }
     }
   }
 
@@ -80,39 +87,54 @@ public final class References {
    * What must stay in a sweep. A reference counts for {@code object-keep-ms} after its copy,
    * because a restore or a reader may still use an older manifest. Call it after a barrier of the
    * metadata.
+   *
+   * @param listed the sources in the lists of this cluster's restored partitions, by Raft group. An
+   *     absent one holds all that it can have adopted
    */
-  public Needed read(ObjectStore store) {
+  public Needed read(ObjectStore store, Map<Long, Set<String>> listed) {
     long oldMs = broker.agingMillis(keepMs) - keepMs;
-    return read(store, partition -> knownKeysOf(store, partition, oldMs));
+    return read(store, listed, partition -> knownKeysOf(store, partition, oldMs));
   }
 
   /** What must stay when an operator discards objects: only what is read now. */
-  public Needed readNow(ObjectStore store) {
-    return read(store, partition -> keysOf(store, partition, Long.MAX_VALUE));
+  public Needed readNow(ObjectStore store, Map<Long, Set<String>> listed) {
+    return read(store, listed, partition -> keysOf(store, partition, Long.MAX_VALUE));
   }
 
-  private Needed read(ObjectStore store, Function<Source, @Nullable Set<String>> keysOfRestored) {
+  private Needed read(
+      ObjectStore store,
+      Map<Long, Set<String>> listed,
+      Function<Source, @Nullable Set<String>> keysOfRestored) {
     MetadataImage image = broker.image();
     ObjectKeys own = new ObjectKeys(image.clusterId());
     Set<Restored> all = new LinkedHashSet<>(inCatalogs(store));
+    Set<Restored> present = new LinkedHashSet<>();
     for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       Source source =
           TopicTiering.sourceOf(placed.topic().config(), placed.partition().partition());
       if (source != null) {
-        all.add(
+        present.add(
             new Restored(new Source(own.clusterId(), placed.partition().raftGroupId()), source));
       }
     }
+    all.addAll(present);
     reads.keySet().retainAll(all.stream().map(Restored::partition).collect(Collectors.toSet()));
     Needed needed = new Needed(new HashSet<>(), new HashSet<>());
     for (Restored restored : all) {
-      Set<String> keys = keysOfRestored.apply(restored.partition());
-      if (keys == null) { // It may yet adopt any manifest of its source.
+      Set<String> saved = keysOfRestored.apply(restored.partition());
+      Set<String> inList =
+          present.contains(restored) ? listed.get(restored.partition().raftGroupId()) : Set.of();
+      if (saved != null && (inList == null || !saved.containsAll(inList))) {
+        // The manifests may be of another history, and the next one may have more references.
+        reads.remove(restored.partition());
+      }
+      if (saved == null || inList == null) { // It may yet adopt any manifest of its source.
         Source source = restored.source();
         needed.folders().add(new ObjectKeys(source.clusterId()).folder(source.raftGroupId()));
-        keys = Objects.requireNonNullElse(keysOf(store, source, Long.MIN_VALUE), Set.of());
+        needed.add(keysOf(store, source, Long.MIN_VALUE));
       }
-      needed.keys().addAll(keys);
+      needed.add(saved);
+      needed.add(inList);
     }
     return needed;
   }

@@ -190,6 +190,38 @@ class LastCopyTest {
   }
 
   @Test
+  void aRestoreThatIsPutBackTakesTheEarlierCopyOfASourceThatIsGone() throws Exception {
+    endLocalRetention();
+    assertFirstIsReadFromTheStore();
+    // The damage keeps the restore from copying, until the directory is saved.
+    Path source = segments().get(0);
+    byte[] intact = Files.readAllBytes(source);
+    Files.write(source, new byte[intact.length]);
+    CreateTopicRequest.Builder restore = CreateTopicRequest.newBuilder().setRestoreFrom(TOPIC);
+    restore.getTopicBuilder().setTopic("copy");
+    var unused = topics().createTopic(restore.build());
+    await()
+        .until(() -> BrokerClusterTest.partition(cluster.channel(1), "copy", 0).getCopyBytes() > 0);
+    Path data = Path.of(cluster.settings(1).get("data"));
+    cluster.stop(1);
+    copy(data, folder.resolve("saved"));
+    Files.write(source, intact);
+    restart();
+    await().until(() -> segments().size() == 2);
+    cluster.stop(1);
+
+    Files.delete(source);
+    cluster.wipe(1);
+    copy(folder.resolve("saved"), data);
+    restart();
+
+    await()
+        .ignoreExceptions()
+        .until(
+            () -> BrokerClusterTest.fetch(cluster.channel(1), "copy", 0).equals(List.of("first")));
+  }
+
+  @Test
   void aDamagedObjectIsFoundAndRepairedUnasked() throws Exception {
     Path object = segments().get(0);
     byte[] intact = Files.readAllBytes(object);

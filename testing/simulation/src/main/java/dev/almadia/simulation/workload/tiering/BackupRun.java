@@ -200,6 +200,7 @@ public final class BackupRun {
 
   /** Lets the copies of restores go on, and waits for them. Returns false after a violation. */
   public boolean finishCopies(List<Integer> healthy) {
+    second.copyIfRestoring();
     bucket.holdCopies(false);
     Operator operator = operator(healthy);
     return operator.await(

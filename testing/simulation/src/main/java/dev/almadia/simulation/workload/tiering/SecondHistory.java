@@ -3,6 +3,7 @@ package dev.almadia.simulation.workload.tiering;
 
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.simulation.cluster.Convergence;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimBucket;
@@ -48,6 +49,7 @@ final class SecondHistory {
   private final Map<Integer, SimDisk.Backup> disks = new TreeMap<>();
   private final Map<Long, Long> versions = new HashMap<>();
   private boolean hasBegun;
+  private boolean isCopiedLate;
 
   SecondHistory(Backup backup, Caller caller) {
     this.backup = backup;
@@ -69,6 +71,30 @@ final class SecondHistory {
     backup.groups().forEach(groupId -> versions.put(groupId, backup.list(groupId).version()));
   }
 
+  /** A copy just before a restore ends often has all catalogs, so none shows the other history. */
+  void copyIfRestoring() {
+    if (!disks.isEmpty()
+        && backup.uploaded().stream().anyMatch(one -> !one.segment().getSource().isEmpty())
+        && random.chance(0.5)) {
+      isCopiedLate = true;
+      copy();
+    }
+  }
+
+  /** The manifests show the end of the restore, and grow old while no broker can sweep. */
+  private void stopAfterRestore(Operator operator) {
+    if (operator.await(
+        "a manifest shows the end of a restore",
+        () ->
+            backup.groups().stream()
+                .filter(groupId -> TieringRules.copyBytes(backup.manifest(groupId)) > 0)
+                .map(groupId -> "group " + groupId)
+                .findFirst())) {
+      cluster.deployed().forEach(id -> cluster.broker(id).kill(false));
+      cluster.runFor(bucket.config().keepMs());
+    }
+  }
+
   boolean hasBegun() {
     return hasBegun;
   }
@@ -79,6 +105,9 @@ final class SecondHistory {
     }
     List<Integer> all = cluster.deployed();
     Operator operator = new Operator(backup, caller, all);
+    if (isCopiedLate) {
+      stopAfterRestore(operator);
+    }
     List<String> stored = bucket.keys(backup.keys.top()).stream().filter(bucket::isIntact).toList();
     Map<Long, SegmentList> manifests = new TreeMap<>();
     backup.groups().forEach(groupId -> manifests.put(groupId, backup.manifest(groupId)));
@@ -91,6 +120,7 @@ final class SecondHistory {
     manifests.entrySet().removeIf(one -> !isForeign(one.getKey(), one.getValue()));
     List<String> foreign = foreignKeys(stored, manifests);
     use(operator, topic);
+    bucket.holdCopies(false);
     for (String key : foreign) {
       if (!bucket.isIntact(key)) {
         backup.broken("G1", "the objects of another history stay", key + " is gone");
@@ -111,6 +141,8 @@ final class SecondHistory {
     cluster.world().trace().note(0, "all disks are put back", "");
     caller.world().counts().add("all disks", "put back");
     cluster.putBack(disks);
+    // A restore then lags behind the manifests of the first history.
+    bucket.holdCopies(true);
     backup.beginHistory();
   }
 
