@@ -28,6 +28,9 @@ public final class FeatureWarnings {
    */
   public static void ofSettings(Topic topic, Collection<String> changed, Console console) {
     say(ofChecks(topic, changed), console);
+    if (changed.contains("dedup.window") && topic.getConfig().getDedupWindowMs() > 0) {
+      console.say("record ids do not filter the records of transactions");
+    }
   }
 
   static List<String> ofChecks(Topic topic, Collection<String> changed) {
@@ -51,8 +54,12 @@ public final class FeatureWarnings {
     return warnings;
   }
 
-  /** Names the queue groups that lose records if this topic is compacted. */
+  /** Says what changes if an existing topic is compacted, and which queue groups lose records. */
   public static void ofCompaction(Admin admin, String topic, Console console) {
+    console.say(
+        "compaction leaves gaps in the offsets of topic '"
+            + topic
+            + "'; if partitions were added, a moved key keeps its old value in its former one");
     lookUp(() -> ofCompaction(topic, admin.queues().list("", false)), console);
   }
 

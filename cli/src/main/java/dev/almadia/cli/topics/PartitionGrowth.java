@@ -84,6 +84,10 @@ final class PartitionGrowth {
       console.say(
           "warning: compaction works per partition, so a moved key keeps its old value in its former one; 'almadia get' finds it only with --partition, and a tombstone does not remove it");
     }
+    if (before.getConfig().getDedupWindowMs() > 0) {
+      console.say(
+          "warning: for one dedup.window, a writer that chooses partitions itself can store a moved key's record id again");
+    }
     showGroups(to - from, groupWait != null);
     if (isDryRun) {
       console.say("valid; nothing was changed");

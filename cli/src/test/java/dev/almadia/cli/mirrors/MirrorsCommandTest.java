@@ -196,7 +196,8 @@ class MirrorsCommandTest {
   @Test
   void anAdoptionNamesTheRecordsThatOnlyThisSideHas() {
     mirrorTwoRecords("forked");
-    target.out("mirrors promote forked forked --force --yes");
+    assertThat(target.run("mirrors promote forked forked --force --yes").succeeds().err())
+        .contains("a resend across the move is stored again");
     source.write("forked", "k:c", "k:d");
     target.write("forked", "k:x", "k:y", "k:z");
 

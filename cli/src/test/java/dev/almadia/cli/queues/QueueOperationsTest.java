@@ -14,6 +14,9 @@ import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.QueueInfo;
 import dev.almadia.v1.SettleAction;
 import dev.almadia.v1.Settlement;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -21,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A person finds a stuck job, sees why, and sends it again. */
 class QueueOperationsTest {
@@ -66,6 +70,23 @@ class QueueOperationsTest {
 
   private QueueInfo info() {
     return CLUSTER.client().admin().queues().get(name).getQueues(0);
+  }
+
+  @Test
+  void eachWayToACompactedQueueWarns(@TempDir Path folder) throws IOException {
+    Path file =
+        Files.writeString(
+            folder.resolve("topics.yaml"), "topics: {" + name + ": {config: {compaction: on}}}");
+    run("queues create #.other --topic #.dead").succeeds();
+
+    for (String line :
+        List.of(
+            "apply --dry-run -f " + file,
+            "topics alter # --yes --config compaction=on",
+            "queues create #.new --topic #",
+            "queues alter #.other --add-topic #")) {
+      assertThat(run(line).succeeds().err()).as(line).contains("removes an unfinished job");
+    }
   }
 
   @Test

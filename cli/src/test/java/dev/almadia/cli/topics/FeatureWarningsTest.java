@@ -63,8 +63,10 @@ class FeatureWarningsTest {
                   .err())
           .contains("can refuse a resend");
       assertThat(cli.run("topics create ids --config dedup.window=1h").succeeds().err())
+          .contains("do not filter the records of transactions")
           .doesNotContain("warning");
       assertThat(cli.run("topics alter ids --yes --config compaction=on").succeeds().err())
+          .contains("gaps in the offsets", "if partitions were added")
           .doesNotContain("warning");
     }
   }

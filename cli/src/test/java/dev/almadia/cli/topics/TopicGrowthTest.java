@@ -128,6 +128,16 @@ class TopicGrowthTest {
   }
 
   @Test
+  void aGrowthWarnsOfRecordIds() {
+    String grow = "topics alter warned --partitions 2 --dry-run";
+    run("topics create warned --partitions 1").succeeds();
+    assertThat(run(grow).succeeds().err()).doesNotContain("record id");
+    run("topics alter warned --config dedup.window=1h").succeeds();
+
+    assertThat(run(grow).succeeds().err()).contains("record id again");
+  }
+
+  @Test
   void thePlanNamesMovingKeysAndWaitsForGroups() {
     create("plan");
     client.produce(batch("plan", "a").setPartition(0).build());
