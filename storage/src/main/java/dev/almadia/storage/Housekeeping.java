@@ -13,6 +13,9 @@ final class Housekeeping implements AutoCloseable {
   /** The mark also advances after this many bytes, so that large rounds leave little unmarked. */
   private static final long MARK_BYTES = 16L << 20;
 
+  /** A step of a removal frees 32 MiB by default, or one larger file. */
+  private static final int STEPS_PER_FILE = 8;
+
   private final RocksFiles files;
   private final Journal journal;
   private final SyncedMark mark;
@@ -42,7 +45,12 @@ final class Housekeeping implements AutoCloseable {
     this.markRounds = options.markRounds();
     this.states = states;
     this.counters = counters;
-    this.freed = new TrimmedFileRemover(files, fileWork);
+    this.freed =
+        new TrimmedFileRemover(
+            files,
+            fileWork,
+            new DeletionPace(room::isScarce, System.nanoTime()),
+            options.fileBytes() / STEPS_PER_FILE);
     this.smallFiles = new SmallFileJoiner(files, options, fileWork);
   }
 
@@ -113,6 +121,7 @@ final class Housekeeping implements AutoCloseable {
   @Override
   public void close() {
     payloads.close();
+    freed.finish();
     fileWork.close();
   }
 }

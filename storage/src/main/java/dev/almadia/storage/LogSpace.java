@@ -32,6 +32,12 @@ final class LogSpace {
         + between(files, files.headers(), from, end);
   }
 
+  /** As {@link #ofEntries}, without the headers. */
+  static long ofRows(RocksFiles files, long groupId, long fromIndex, long endIndex) {
+    return between(
+        files, files.log(groupId), Keys.entry(groupId, fromIndex), Keys.entry(groupId, endIndex));
+  }
+
   /** Bytes of a group's entries from an index on that are in no file yet, about. */
   static long inMemory(RocksFiles files, long groupId, long fromIndex) {
     try (Slice from = new Slice(Keys.entry(groupId, fromIndex));

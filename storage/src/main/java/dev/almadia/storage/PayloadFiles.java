@@ -43,6 +43,7 @@ final class PayloadFiles implements AutoCloseable {
   private final CrashPoints points;
   private final PayloadCollector collector;
   private final TableFileTasks deletions = new TableFileTasks();
+  private final DeletionPace pace;
 
   /** By file number. The collector reads it. */
   private final Map<Long, Long> sizes = new ConcurrentHashMap<>();
@@ -69,6 +70,7 @@ final class PayloadFiles implements AutoCloseable {
     this.room = opened.room();
     this.placer = opened.placer();
     this.groups = groups;
+    pace = new DeletionPace(room::isScarce, System.nanoTime());
     reader = new EntryReader(files);
     collector = new PayloadCollector(files, groups, room, options.journalFileBytes());
     for (JournalFile file : JournalFile.payloadFiles(files.journalFolder())) {
@@ -180,18 +182,21 @@ final class PayloadFiles implements AutoCloseable {
     }
     emptied.clear();
     if (!surplus.isEmpty()) {
-      deletions.add(() -> surplus.forEach(this::delete));
+      long dueNanos = System.nanoTime();
+      deletions.add(() -> surplus.forEach(file -> delete(file, dueNanos)));
     }
   }
 
   /** If a power loss brings the file back, the next census frees it again, so nothing is synced. */
-  private void delete(long number) {
+  private void delete(long number, long dueNanos) {
+    long stepNanos = System.nanoTime();
     Path file = new JournalFile(files.journalFolder(), number).payloadPath();
     try {
       points.before(DurableStep.PAYLOAD_DELETE);
       Files.deleteIfExists(file);
       files.payloads().onFreed(number);
       points.after(DurableStep.PAYLOAD_DELETE);
+      pace.pause(dueNanos, stepNanos);
     } catch (IOException e) {
       LOG.warn("{} is not needed, but stays until the next start: {}", file, e.toString());
     }
@@ -238,6 +243,7 @@ final class PayloadFiles implements AutoCloseable {
   @Override
   public void close() {
     collector.close();
+    pace.hurry(System.nanoTime());
     deletions.close();
   }
 }

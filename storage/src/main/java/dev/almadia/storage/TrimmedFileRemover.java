@@ -25,6 +25,8 @@ import org.rocksdb.RocksDBException;
 final class TrimmedFileRemover {
   private final RocksFiles files;
   private final TableFileTasks work;
+  private final DeletionPace pace;
+  private final long stepBytes;
 
   /** By group, the first index that may still be there. */
   private final Map<Long, Long> pending = new LinkedHashMap<>();
@@ -32,9 +34,11 @@ final class TrimmedFileRemover {
   /** The same for removals that found no space in the manifest. They go with the next sync. */
   private final Queue<Map<Long, Long>> postponed = new ConcurrentLinkedQueue<>();
 
-  TrimmedFileRemover(RocksFiles files, TableFileTasks work) {
+  TrimmedFileRemover(RocksFiles files, TableFileTasks work, DeletionPace pace, long stepBytes) {
     this.files = files;
     this.work = work;
+    this.pace = pace;
+    this.stepBytes = stepBytes;
   }
 
   /** Whether files could go if all rounds so far were on stable storage. */
@@ -47,6 +51,7 @@ final class TrimmedFileRemover {
    * have to be gone by then.
    */
   void finish() {
+    pace.hurry(System.nanoTime());
     work.finish();
   }
 
@@ -65,9 +70,17 @@ final class TrimmedFileRemover {
       return;
     }
     Map<ColumnFamilyHandle, List<byte[]>> ranges = new LinkedHashMap<>();
+    Map<Long, Long> trimmed = new LinkedHashMap<>();
+    long dueNanos = System.nanoTime();
     pending.forEach(
         (groupId, endIndex) -> {
           GroupState state = states.get(groupId);
+          if (state == null) {
+            // After a crash, no later trim would free its files.
+            pace.hurry(dueNanos);
+          } else if (state.firstIndex() >= endIndex) {
+            trimmed.put(groupId, endIndex);
+          }
           // A group without a state is destroyed. One with a lower start has begun anew since.
           if (state == null || state.firstIndex() >= endIndex) {
             List<byte[]> range = List.of(Keys.entry(groupId, 0), Keys.entry(groupId, endIndex));
@@ -81,6 +94,9 @@ final class TrimmedFileRemover {
     work.add(
         () -> {
           try {
+            for (Map.Entry<Long, Long> log : trimmed.entrySet()) {
+              removeInSteps(log.getKey(), log.getValue(), dueNanos);
+            }
             remove(ranges);
           } catch (RocksDBException e) {
             if (!FullDisk.isCause(e)) {
@@ -89,6 +105,34 @@ final class TrimmedFileRemover {
             postponed.add(endIndexes);
           }
         });
+  }
+
+  /** Removes a long trim's files in steps with pauses. A short one is left to {@link #remove}. */
+  private void removeInSteps(long groupId, long endIndex, long dueNanos) throws RocksDBException {
+    if (LogSpace.ofRows(files, groupId, 0, endIndex) <= stepBytes) {
+      return;
+    }
+    for (long index = 0; index < endIndex && pace.isOn(dueNanos, System.nanoTime()); ) {
+      index = stepEnd(groupId, index, endIndex);
+      long stepNanos = System.nanoTime();
+      remove(
+          Map.of(files.log(groupId), List.of(Keys.entry(groupId, 0), Keys.entry(groupId, index))));
+      pace.pause(dueNanos, stepNanos);
+    }
+  }
+
+  private long stepEnd(long groupId, long fromIndex, long endIndex) {
+    long low = fromIndex + 1;
+    long high = endIndex;
+    while (low < high) {
+      long middle = low + (high - low) / 2;
+      if (LogSpace.ofRows(files, groupId, fromIndex, middle) < stepBytes) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return high;
   }
 
   private void remove(Map<ColumnFamilyHandle, List<byte[]>> ranges) throws RocksDBException {

@@ -61,6 +61,20 @@ class LogFilesTest {
   }
 
   @Test
+  void aTrimOfManyStepsFreesItsFilesAndKeepsTheRest() {
+    for (long index = 1; index <= ROUNDS; index++) {
+      store.write(unsynced(append(1, entries(1, 1, index, index, PAYLOAD_BYTES), index)));
+    }
+
+    store.write(synced(startAt(ROUNDS / 2)));
+
+    Waiting.until(() -> store.logBytes(1) < ROUNDS * PAYLOAD_BYTES * 3 / 4);
+    store.close();
+    store = RocksLogStore.open(temp.resolve("live"), OPTIONS);
+    assertThat(store.read(1, ROUNDS / 2 + 1, ROUNDS, Long.MAX_VALUE)).hasSize(ROUNDS / 2);
+  }
+
+  @Test
   void aQuietGroupBesideABusyOneHasFewFiles() throws RocksDBException {
     for (long index = 1; index <= ROUNDS; index++) {
       store.write(
