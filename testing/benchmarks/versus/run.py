@@ -206,7 +206,7 @@ def cold_table(warm_up):
     """The Kafka port is left out, because its brokers are warm by then."""
     return table(["system", "run", "seconds of load before", "records/s", "brokers' CPU ms/MB", "compilers' CPU, % of a core"],
                  [[who, name, f"{run['after']:.0f}", f"{run['rate']:,.0f}", f"{run['brokerMsPerMb']:.1f}", f"{run['compilerCpu']:.0f}"]
-                  for who, runs in warm_up.items() if who != PORT for name, run in (("first", runs[0]), ("last", runs[-1]))])
+                  for who, runs in warm_up.items() if who != PORT for name, run in [("first", runs[0]), ("last", runs[-1])][:len(runs)]])
 
 
 def soak_table(results, later):
@@ -223,7 +223,7 @@ def report(facts, results, soak, warm_up, appends, args, rolls=None):
     soaked, later = soak
     files = charts(results)
     text = ["# Almadia compared with Kafka", *headlines(results), measure.facts(facts),
-            f"Medians of {args.rounds} runs of about {args.seconds} s each, in turns"
+            f"Medians of {args.rounds} runs of about {args.seconds} s each, or longer as the method says, in turns"
             + (". " if args.quick else f"; {args.rounds + LATENCY_ROUNDS_MORE} runs at fixed rates. ") +
             "Processor time is in µs for each record.",
             "See the [method](../../testing/benchmarks/README.md#comparison-with-kafka) and the "
