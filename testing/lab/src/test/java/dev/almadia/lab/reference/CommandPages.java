@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.lab.reference;
 
+import dev.almadia.broker.config.Setting;
 import dev.almadia.cli.Main;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.GlobalOptions;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -24,6 +26,17 @@ final class CommandPages {
 
   /** The commands that measure and test brokers leave their options to their help. */
   private static final String TEST_COMMANDS = "almadia (bench|verify|chaos|simulate)";
+
+  /** These options work alike in all commands, so they do not make an example a new one. */
+  private static final String GENERAL_OPTIONS =
+      " (-o \\w+|--yes|--dry-run|--validate-only|--no-wait|--throttle \\w+)(?= |$)";
+
+  /** The meaning of an argument that only repeats its label. */
+  private static final String OBVIOUS =
+      "(Name|Id) of the [a-z ]+|Broker id|The role|The profile's name";
+
+  /** Such a description of a group of commands only repeats the headings of its members. */
+  private static final String LIST_OF_VERBS = "\\w+(, \\w+)* and [^.]+\\.";
 
   private static final List<Option> COMMON =
       CommandSpec.forAnnotatedObject(new GlobalOptions(Console.ofProcess())).options().stream()
@@ -61,7 +74,10 @@ final class CommandPages {
     for (CommandSpec command : COMMANDS) {
       String name = command.qualifiedName();
       out.append("#".repeat(name.split(" ", -1).length)).append(' ').append(name).append("\n\n");
-      out.append(text(command.usageMessage().description())).append("\n\n");
+      String description = text(command.usageMessage().description());
+      if (command.subcommands().isEmpty() || !description.matches(LIST_OF_VERBS)) {
+        out.append(description).append("\n\n");
+      }
       // The examples of a group of commands repeat those of its members.
       if (command.subcommands().isEmpty()) {
         addExamples(out, command);
@@ -97,11 +113,18 @@ final class CommandPages {
         .toList();
   }
 
+  /** Leaves out an example that only repeats the heading or an earlier example. */
   private static void addExamples(StringBuilder out, CommandSpec command) {
-    Arrays.stream(command.usageMessage().footer())
-        .filter(line -> !line.isBlank())
-        .forEach(line -> out.append("    ").append(text(line.strip())).append('\n'));
-    out.append('\n');
+    Set<String> shown = new HashSet<>(Set.of(command.qualifiedName()));
+    for (String line : command.usageMessage().footer()) {
+      String example = text(line.strip());
+      if (!example.isEmpty() && shown.add(example.replaceAll(GENERAL_OPTIONS, ""))) {
+        out.append("    ").append(example).append('\n');
+      }
+    }
+    if (shown.size() > 1) {
+      out.append('\n');
+    }
   }
 
   /** Explains the options that have no reference yet, and gives them one to this command. */
@@ -109,28 +132,38 @@ final class CommandPages {
       StringBuilder out, CommandSpec command, Map<Option, String> references) {
     List<Option> explained = new ArrayList<>();
     Map<String, List<String>> named = new LinkedHashMap<>();
-    List<Option> arguments =
-        command.positionalParameters().stream().map(CommandPages::argument).toList();
-    if (!arguments.stream()
-        .allMatch(argument -> argument.meaning().matches("Name of the [a-z ]+"))) {
-      explained.addAll(arguments);
-    } else if (!arguments.isEmpty()) {
-      named.put("Arguments", arguments.stream().map(Option::names).toList());
-    }
     String name = command.qualifiedName();
+    List<String> arguments = new ArrayList<>();
+    for (PositionalParamSpec parameter : command.positionalParameters()) {
+      Option argument = argument(parameter);
+      String label = ReferenceTables.code(argument.names());
+      String link = "[%s](#%s)".formatted(label, name.replace(' ', '-'));
+      arguments.add(references.getOrDefault(argument, label));
+      if (!argument.meaning().matches(OBVIOUS) && references.putIfAbsent(argument, link) == null) {
+        explained.add(argument);
+      }
+    }
+    if (explained.size() < arguments.size()) {
+      named.put("Arguments", arguments);
+    }
     String here =
         "As for [%s](#%s)".formatted(name.substring(name.indexOf(' ') + 1), name.replace(' ', '-'));
     for (Option option : options(command)) {
-      String reference = references.putIfAbsent(option, here);
+      boolean isSetting =
+          name.equals("almadia server") && Setting.of(option.names().substring(2)).isPresent();
+      String reference =
+          isSetting ? "[Settings](broker-settings.md)" : references.putIfAbsent(option, here);
       if (reference == null) {
         explained.add(option);
       } else {
-        named.computeIfAbsent(reference, unused -> new ArrayList<>()).add(option.names());
+        named
+            .computeIfAbsent(reference, unused -> new ArrayList<>())
+            .add(ReferenceTables.code(option.names()));
       }
     }
     named.forEach(
         (title, names) ->
-            out.append(title).append(": `").append(String.join("`, `", names)).append("`.\n"));
+            out.append(title).append(": ").append(String.join(", ", names)).append(".\n"));
     if (!named.isEmpty()) {
       out.append('\n');
     }

@@ -9,6 +9,7 @@ import dev.almadia.client.micrometer.ClientMetric;
 import dev.almadia.codec.text.Explanations;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ReasonInfo;
+import dev.almadia.v1.RetryClass;
 import io.grpc.Status;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -32,6 +34,12 @@ final class ReferenceTables {
 
   private static final Pattern KEY = Pattern.compile("\\s*CLI key: ([a-z.]+)\\.$");
   private static final String REASON = "ERROR_REASON_";
+
+  /** The page of errors says this once, for all reasons. */
+  private static final String NO_EFFECT = "; nothing was (done|changed|stored|created)(?=\\.$)";
+
+  /** The page of topic settings says once how the API writes times and missing limits. */
+  private static final String API_UNITS = ", in milliseconds(?=[:,])|, or -1 for no limit";
 
   private ReferenceTables() {}
 
@@ -71,7 +79,8 @@ final class ReferenceTables {
             (field, comment) -> {
               Matcher key = KEY.matcher(comment);
               if (key.find()) {
-                byKey.put(key.group(1), comment.substring(0, key.start()));
+                String meaning = comment.substring(0, key.start()).replaceAll(API_UNITS, "");
+                byKey.put(key.group(1), meaning.replace("Default -1.", "Default unlimited."));
               }
             });
     StringBuilder out = new StringBuilder(header("Key", "Values", "Meaning"));
@@ -125,10 +134,10 @@ final class ReferenceTables {
       explain(out, name);
       String comment = comments.getOrDefault(reason.name(), "");
       int metadata = comment.indexOf("Metadata: ");
-      out.append("gRPC ")
-          .append(code(Status.fromCodeValue(info.getGrpcCode()).getCode().name()))
-          .append(" · retry ")
-          .append(code(info.getRetry().name().replace("RETRY_CLASS_", "")));
+      out.append("gRPC ").append(code(Status.fromCodeValue(info.getGrpcCode()).getCode().name()));
+      if (info.getRetry() != RetryClass.RETRY_CLASS_NO) {
+        out.append(" · retry ").append(code(info.getRetry().name().replace("RETRY_CLASS_", "")));
+      }
       if (!info.getOutcome().equals("NOT_APPLIED")) {
         out.append(" · write ").append(code(info.getOutcome()));
       }
@@ -143,28 +152,26 @@ final class ReferenceTables {
   /** A finding that has a recipe links to it, because the recipe has its causes and remedies. */
   private static String findings() {
     String recipes = read(Path.of("../..", "docs", "alerts.md"));
+    StringJoiner links = new StringJoiner(",\n", "These findings have a recipe:\n", ".\n\n");
     StringBuilder out = new StringBuilder();
     for (String code : Explanations.all().keySet()) {
       if (Reasons.find(code).isPresent()) {
         continue;
       }
       if (recipes.contains("\n## " + code + "\n")) {
-        out.append("### ")
-            .append(code)
-            .append("\n\nSee its [recipe](alerts.md#")
-            .append(code.toLowerCase(Locale.ROOT))
-            .append(").\n\n");
+        links.add("[%s](alerts.md#%s)".formatted(code, code.toLowerCase(Locale.ROOT)));
       } else {
         explain(out, code);
       }
     }
-    return out.toString().stripTrailing() + "\n";
+    return links + out.toString().stripTrailing() + "\n";
   }
 
   private static void explain(StringBuilder out, String code) {
     Explanations.Entry entry = Explanations.find(code).orElseThrow();
     StringBuilder text = new StringBuilder();
-    text.append("### ").append(code).append("\n\n").append(entry.what()).append("\n\n");
+    text.append("### ").append(code).append("\n\n");
+    text.append(entry.what().replaceFirst(NO_EFFECT, "")).append("\n\n");
     text.append("- Cause: ").append(entry.why()).append('\n');
     text.append("- What to do: ").append(entry.now()).append(".\n");
     if (!entry.more().isEmpty()) {
