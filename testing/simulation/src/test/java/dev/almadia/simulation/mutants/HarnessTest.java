@@ -60,23 +60,28 @@ class HarnessTest {
 
   @Test
   void aBugThatIsListedAsNotFoundMakesTheHuntInconclusive() {
-    assertThat(hunt("vote-majority-off-by-one")).isEqualTo(HuntMain.Outcome.FOUND);
-    assertThat(hunt("vote-majority-off-by-one", "lost-tail-not-believed"))
-        .isEqualTo(HuntMain.Outcome.INCONCLUSIVE);
-    assertThat(printed.toString(StandardCharsets.UTF_8))
-        .contains(Catalogue.named("lost-tail-not-believed").unfound());
+    Mutant found = Catalogue.named("vote-majority-off-by-one");
+    assertThat(hunt(false, found)).isEqualTo(HuntMain.Outcome.FOUND);
+    assertThat(hunt(false, found, listed())).isEqualTo(HuntMain.Outcome.INCONCLUSIVE);
+    assertThat(printed.toString(StandardCharsets.UTF_8)).contains(listed().unfound());
   }
 
   /** The stand-in has no topics. */
   @Test
   void aBugThatIsMissedFailsTheHunt() {
-    assertThat(hunt("--seeds", "50", "etag-ignored", "lost-tail-not-believed"))
+    assertThat(hunt(true, Catalogue.named("etag-ignored"), listed()))
         .isEqualTo(HuntMain.Outcome.FAILED);
   }
 
-  private HuntMain.Outcome hunt(String... args) {
+  private static Mutant listed() {
+    List<SourceChange> changes = Catalogue.named("etag-ignored").changes();
+    return new Mutant("listed", "etags", "new", "G5", "mix", 1, "There are no topics.", changes);
+  }
+
+  private HuntMain.Outcome hunt(boolean triesUnfound, Mutant... mutants) {
     PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
-    return new HuntMain(ENTRY, HuntOptions.parse(List.of(args)), out).run();
+    return new HuntMain(ENTRY, new HuntOptions(List.of(mutants), 100, triesUnfound, false), out)
+        .run();
   }
 
   @Test
