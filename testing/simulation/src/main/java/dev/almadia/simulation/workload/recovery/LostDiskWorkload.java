@@ -11,6 +11,7 @@ import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Caller;
+import dev.almadia.simulation.workload.Calls;
 import dev.almadia.simulation.workload.ClientWorld;
 import dev.almadia.simulation.workload.Workload;
 import dev.almadia.v1.ClusterServiceGrpc;
@@ -135,12 +136,12 @@ public final class LostDiskWorkload implements Workload {
     }
     knowsEnds = false;
     survivors.forEach(id -> cluster.broker(id).kill(false));
-    Topic topic = small.create("forgotten", List.of(lost.subList(0, 1)));
+    Topic topic = calls.createTopic("forgotten", List.of(lost.subList(0, 1)));
     return cluster.image().topic(topic.getTopic());
   }
 
   private void checkNewIds(TopicImage forgotten, List<Integer> survivors) {
-    Topic again = small.create(forgotten.name(), List.of(survivors.subList(0, 1)));
+    Topic again = calls.createTopic(forgotten.name(), List.of(survivors.subList(0, 1)));
     long raftGroupId = forgotten.partitions().get(0).raftGroupId();
     calls.check(
         again.getTopicId() > forgotten.topicId()

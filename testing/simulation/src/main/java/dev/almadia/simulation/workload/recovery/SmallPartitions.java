@@ -3,20 +3,15 @@ package dev.almadia.simulation.workload.recovery;
 
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.workload.Caller;
+import dev.almadia.simulation.workload.Calls;
 import dev.almadia.simulation.workload.tiering.Operator;
 import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.ConsumerServiceGrpc;
-import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.Earliest;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.FetchResponse;
-import dev.almadia.v1.GetTopicRequest;
-import dev.almadia.v1.GetTopicResponse;
 import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.Position;
-import dev.almadia.v1.ProducerServiceGrpc;
-import dev.almadia.v1.Topic;
-import dev.almadia.v1.TopicServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -60,31 +55,11 @@ final class SmallPartitions {
       for (int first = 0; first < all.size(); first++) {
         places.add(List.of(all.get(first), all.get((first + 1) % all.size())).subList(0, replicas));
       }
-      var unused = create(topic, places);
+      var unused = calls.createTopic(topic, places);
       for (int partition = 0; partition < places.size(); partition++) {
         fill(topic, partition, places.get(partition));
       }
     }
-  }
-
-  Topic create(String name, List<List<Integer>> places) {
-    CreateTopicRequest.Builder create = CreateTopicRequest.newBuilder();
-    create
-        .getTopicBuilder()
-        .setTopic(name)
-        .setPartitions(places.size())
-        .setReplicationFactor(places.get(0).size());
-    places.forEach(brokers -> create.addAssignmentsBuilder().addAllBrokerIds(brokers));
-    return calls.until(
-        "a topic can be created",
-        () -> {
-          var unused = calls.once(TopicServiceGrpc.getCreateTopicMethod(), create.build());
-          return calls
-              .once(
-                  TopicServiceGrpc.getGetTopicMethod(),
-                  GetTopicRequest.newBuilder().setTopic(name).build())
-              .map(GetTopicResponse::getTopic);
-        });
   }
 
   private void fill(String topic, int partition, List<Integer> brokers) {
@@ -113,17 +88,7 @@ final class SmallPartitions {
   }
 
   private long write(String topic, int partition) {
-    return calls
-        .until(
-            "each partition takes writes",
-            () ->
-                calls
-                    .once(
-                        ProducerServiceGrpc.getProduceMethod(),
-                        Operator.write(topic, partition, "k"))
-                    .map(response -> response.getResults(0))
-                    .filter(result -> !result.hasFailure()))
-        .getFirstOffset();
+    return calls.write(Operator.write(topic, partition, "k"));
   }
 
   /**

@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.simulation.workload.recovery;
+package dev.almadia.simulation.workload;
 
 import dev.almadia.simulation.cluster.SimCluster;
-import dev.almadia.simulation.workload.Caller;
+import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.GetTopicRequest;
+import dev.almadia.v1.GetTopicResponse;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +18,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Makes one call at a time, and runs the cluster until it has ended. */
-final class Calls {
+public final class Calls {
   private static final long CALL_MILLIS = 30_000;
   private static final long WAIT_MILLIS = 120_000;
   private static final long PAUSE_MILLIS = 300;
@@ -22,21 +28,26 @@ final class Calls {
   private String lastError = "none";
 
   /** Ends the steps after a violation. */
-  static final class Violated extends RuntimeException {
+  public static final class Violated extends RuntimeException {
     private static final long serialVersionUID = 1;
   }
 
-  Calls(SimCluster cluster, Caller caller) {
+  public Calls(SimCluster cluster, Caller caller) {
     this.cluster = cluster;
     this.caller = caller;
   }
 
   /** Sends a call to any running broker. The list gets its answer, or an empty one if it fails. */
-  <Q, R> List<Optional<R>> send(MethodDescriptor<Q, R> method, Q request) {
+  public <Q, R> List<Optional<R>> send(MethodDescriptor<Q, R> method, Q request) {
     int broker =
         caller
             .random()
             .pick(cluster.deployed().stream().filter(id -> cluster.broker(id).isUp()).toList());
+    return send(broker, method, request);
+  }
+
+  /** Sends a call to this broker. */
+  public <Q, R> List<Optional<R>> send(int broker, MethodDescriptor<Q, R> method, Q request) {
     List<Optional<R>> outcome = new ArrayList<>();
     caller.call(
         method,
@@ -50,7 +61,7 @@ final class Calls {
     return outcome;
   }
 
-  <Q, R> Optional<R> once(MethodDescriptor<Q, R> method, Q request) {
+  public <Q, R> Optional<R> once(MethodDescriptor<Q, R> method, Q request) {
     List<Optional<R>> outcome = send(method, request);
     check(
         cluster.runUntil(2 * CALL_MILLIS, () -> !outcome.isEmpty()),
@@ -61,16 +72,17 @@ final class Calls {
   }
 
   /** Repeats a call until it is answered. */
-  <Q, R> R answer(String rule, MethodDescriptor<Q, R> method, Q request) {
+  public <Q, R> R answer(String rule, MethodDescriptor<Q, R> method, Q request) {
     return until(rule, () -> once(method, request));
   }
 
-  void await(String rule, BooleanSupplier holds) {
+  public void await(String rule, BooleanSupplier holds) {
     boolean unused = until(rule, () -> holds.getAsBoolean() ? Optional.of(true) : Optional.empty());
   }
 
-  <R> R until(String rule, Supplier<Optional<R>> attempt) {
+  public <R> R until(String rule, Supplier<Optional<R>> attempt) {
     long endNanos = cluster.world().loop().nowNanos() + TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS);
+    lastError = "none";
     Optional<R> result = attempt.get();
     while (result.isEmpty()) {
       check(
@@ -84,8 +96,41 @@ final class Calls {
     return result.get();
   }
 
+  /** Creates a topic with one partition for each list of brokers. */
+  public Topic createTopic(String name, List<List<Integer>> places) {
+    return createTopic(Topic.newBuilder().setTopic(name), places);
+  }
+
+  /** Creates a topic with the settings of {@code topic}. */
+  public Topic createTopic(Topic.Builder topic, List<List<Integer>> places) {
+    CreateTopicRequest.Builder create = CreateTopicRequest.newBuilder().setTopic(topic);
+    create
+        .getTopicBuilder()
+        .setPartitions(places.size())
+        .setReplicationFactor(places.get(0).size());
+    places.forEach(brokers -> create.addAssignmentsBuilder().addAllBrokerIds(brokers));
+    GetTopicRequest get = GetTopicRequest.newBuilder().setTopic(topic.getTopic()).build();
+    return until(
+        "a topic can be created",
+        () -> {
+          var unused = once(TopicServiceGrpc.getCreateTopicMethod(), create.build());
+          return once(TopicServiceGrpc.getGetTopicMethod(), get).map(GetTopicResponse::getTopic);
+        });
+  }
+
+  /** Repeats a write to one partition until it is acknowledged. Returns its first offset. */
+  public long write(ProduceRequest request) {
+    return until(
+            "each partition takes writes",
+            () ->
+                once(ProducerServiceGrpc.getProduceMethod(), request)
+                    .map(response -> response.getResults(0))
+                    .filter(result -> !result.hasFailure()))
+        .getFirstOffset();
+  }
+
   /** Also ends the steps if something else was violated. */
-  void check(boolean holds, String guarantee, String rule, String text) {
+  public void check(boolean holds, String guarantee, String rule, String text) {
     if (!holds) {
       cluster.world().violations().add(guarantee, rule, text);
     }
