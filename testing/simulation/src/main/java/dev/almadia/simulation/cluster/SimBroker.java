@@ -79,6 +79,7 @@ public final class SimBroker implements BrokerWatch {
   private int featureLevel = FeatureLevels.NEWEST;
   private long resumedNanos;
   private @Nullable Life life;
+  private boolean isKeptDown;
 
   private @Nullable String refusal;
 
@@ -185,9 +186,21 @@ public final class SimBroker implements BrokerWatch {
     deployment = Deployment.NONE;
   }
 
+  /** Kills the broker, and keeps the fault injector from starting it until the steps have run. */
+  public void keepDownDuring(Runnable steps) {
+    kill(false);
+    isKeptDown = true;
+    try {
+      steps.run();
+    } finally {
+      isKeptDown = false;
+    }
+    start();
+  }
+
   /** Starts a process on the disk as it is; does nothing where no broker is deployed. */
   public void start() {
-    if (life != null || !isDeployed()) {
+    if (life != null || isKeptDown || !isDeployed()) {
       return;
     }
     SimProcess process =

@@ -11,6 +11,7 @@ import dev.almadia.simulation.workload.access.AccessWorkload;
 import dev.almadia.simulation.workload.admin.IdleWorkload;
 import dev.almadia.simulation.workload.admin.NewNamesWorkload;
 import dev.almadia.simulation.workload.produce.GrowthWorkload;
+import dev.almadia.simulation.workload.race.RaceWorkload;
 import dev.almadia.simulation.workload.recovery.LostDiskWorkload;
 import java.util.List;
 
@@ -297,12 +298,13 @@ public final class Scenarios {
                   "disks are lost with partitions of one and two replicas, and an operator confirms the loss",
                   kinds("crash"))
               .withWorkload(LostDiskWorkload::start)
-              .withVariants(
-                  (scenario, seed) ->
-                      scenario
-                          .shortVariant(scenario.kinds())
-                          .with(ClusterHints.sizes(3, 3, 5))
-                          .with(Ending.HEAL_ALL)),
+              .withVariants(Scenarios::shortAndHealed),
+          Scenario.of(
+                  "races",
+                  "faults are timed to hit a vote, an unsynced tail, a long poll or a retried call",
+                  kinds("crash"))
+              .withWorkload(RaceWorkload::start)
+              .withVariants(Scenarios::shortAndHealed),
           Scenario.of(
                   "idle",
                   "unused partitions sleep, while the metadata changes often and its log is trimmed",
@@ -314,6 +316,14 @@ public final class Scenarios {
               .with(new ClusterHints(List.of(), true, 0, false, false)));
 
   private Scenarios() {}
+
+  /** The run before a workload that begins after the verdict. */
+  private static Scenario shortAndHealed(Scenario scenario, SimRandom unused) {
+    return scenario
+        .shortVariant(scenario.kinds())
+        .with(ClusterHints.sizes(3, 3, 5))
+        .with(Ending.HEAL_ALL);
+  }
 
   /** Most seeds are short and have a single stall, whose check no other fault can call off. */
   private static Scenario drawStall(Scenario scenario, SimRandom seed) {
