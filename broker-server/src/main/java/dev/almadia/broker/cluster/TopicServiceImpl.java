@@ -117,10 +117,14 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   }
 
   /**
-   * Checks here too, because the metadata leader may run a version that ignores unknown settings.
+   * Checks here too, because the metadata leader may run a version that ignores unknown settings,
+   * or that cannot name their feature.
    */
-  private static void refuseUnknownSettings(Topic topic) {
+  private void refuseUnknownSettings(Topic topic) {
     TopicConfigs.checkKnownSettings(topic.getConfig()).require();
+    if (TopicSchemas.isUsed(topic.getConfig())) {
+      Features.checkBeforeForwarding(Feature.SCHEMAS, image()).require();
+    }
   }
 
   /** See {@link TopicSchemas#otherOwners}. The broker that takes the call decides. */

@@ -27,6 +27,14 @@ public final class Features {
   }
 
   /**
+   * Refuses while a broker is too old for the feature, because as the leader it could not say why.
+   * Otherwise the leader decides: it is the first to know that the upgrade is finished.
+   */
+  public static Decision<Ok> checkBeforeForwarding(Feature feature, MetadataImage image) {
+    return image.brokersBelow(feature.level()).isEmpty() ? Decision.ok() : check(feature, image);
+  }
+
+  /**
    * Refuses if the feature is not enabled yet. Call it before proposing an entry, command or field
    * that older brokers do not know.
    */

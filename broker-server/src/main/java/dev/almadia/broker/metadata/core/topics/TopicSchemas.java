@@ -74,12 +74,15 @@ public final class TopicSchemas {
     }
   }
 
+  /** Whether any of these settings is set. */
+  public static boolean isUsed(TopicConfig config) {
+    return isChecked(config)
+        || !config.getSchemaValueSubject().isEmpty()
+        || !config.getSchemaKeySubject().isEmpty();
+  }
+
   static Decision<Ok> checkLevel(TopicConfig config, MetadataImage image) {
-    boolean isUsed =
-        isChecked(config)
-            || !config.getSchemaValueSubject().isEmpty()
-            || !config.getSchemaKeySubject().isEmpty();
-    return isUsed ? Features.check(Feature.SCHEMAS, image) : Decision.ok();
+    return isUsed(config) ? Features.check(Feature.SCHEMAS, image) : Decision.ok();
   }
 
   static Decision<Ok> check(TopicConfig config) {
