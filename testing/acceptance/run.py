@@ -12,6 +12,7 @@
   testing/acceptance/run.py rolling-drain [--rate 2000]     all brokers restarted by drain under load
   testing/acceptance/run.py upgrade [--release 0.2.0]       brokers of each release become today's under load
   testing/acceptance/run.py secure-upgrade [--release 0.2.0]  a released cluster is secured and upgraded under load, then its CA is replaced
+  testing/acceptance/run.py feature-upgrade                 0.3.0 with all its features in use is upgraded, rolled back, and upgraded again
   testing/acceptance/run.py secure-start                    the README's secure demo and secure start, word for word
   testing/acceptance/run.py kubernetes                      the Helm chart: install, upgrade and scale under load
   testing/acceptance/run.py runbook [--only a,b]            the recipes of operations.md, word for word
@@ -69,6 +70,7 @@ from alerts import alerts
 from cluster import TOP, Cluster, Failed, demand, use_quick_compiler
 from compaction import compaction, new_voter
 from console import console, console_load, console_login, console_mirrors, console_schemas
+from feature_upgrade import feature_upgrade
 from flood import flood
 from groups import groups, many_groups, slow_consumer
 from helm_chart import kubernetes
@@ -351,7 +353,8 @@ def throughput(cluster, args):
 
 
 SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kubernetes, "catch-up": catch_up, "partitions": partitions,
-             "secure-upgrade": secure_upgrade, "runbook": runbook, "kubernetes-runbook": kubernetes_runbook,
+             "secure-upgrade": secure_upgrade, "feature-upgrade": feature_upgrade,
+             "runbook": runbook, "kubernetes-runbook": kubernetes_runbook,
              "failover": failover, "throughput": throughput, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login,

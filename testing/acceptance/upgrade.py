@@ -84,8 +84,8 @@ class TieredQueue:
     TOPIC = "jobs"
     QUEUE = {"group": "workers", "topic": TOPIC}
 
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster, self.api = cluster, JsonApi(cluster)
+    def __init__(self, cluster: Cluster, certs: pathlib.Path | None = None) -> None:
+        self.cluster, self.certs, self.api = cluster, certs, JsonApi(cluster, certs=certs)
         self.values: dict[str, str] = {}
         self.api.call("TopicService/CreateTopic", topic={"topic": self.TOPIC, "partitions": 1, "replicationFactor": 3, "config": {
             "compaction": "COMPACTION_ON", "compactionMinAgeMs": 0, "tiering": "TIERING_ON", "tieringLagMs": 1_000,
@@ -107,7 +107,7 @@ class TieredQueue:
 
     def work(self, phase: str) -> None:
         """Does a job through each broker, and compacts. Each broker then serves the newest record of each key."""
-        apis = {broker: JsonApi(self.cluster, broker) for broker in self.cluster.ids}
+        apis = {broker: JsonApi(self.cluster, broker, self.certs) for broker in self.cluster.ids}
         for broker, api in apis.items():
             self.accept(api, self.lease(api, f"through-{broker}", f"{phase}-{broker}"))
         self.api.call("TopicService/CompactPartition", topic=self.TOPIC)
