@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.segment;
 
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
@@ -184,6 +185,12 @@ final class PartitionBackup {
   }
 
   CompletableFuture<DiscardObjectsResponse> discard() {
+    PartitionOfTopic restoring = partition.restoring();
+    if (restoring != null) {
+      // Its source may be gone. The other history then has the last copy.
+      return Async.refused(
+          TopicErrors.restoring(restoring.topic().name(), restoring.partition().partition()));
+    }
     return isReady()
         ? sweep.discard().thenCompose(response -> verify().thenApply(ok -> response))
         : Async.refused(LeaderReads.noLeader(broker, partition.raftGroupId()));

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.tiering;
 
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.simulation.cluster.Convergence;
@@ -12,6 +14,7 @@ import dev.almadia.simulation.disk.SimDisk;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.DiscardOtherHistoriesRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.Tiering;
@@ -130,6 +133,7 @@ final class SecondHistory {
         && operator.awaitFindings(
             "health names another history", codes -> codes.contains("OTHER_HISTORY"))
         && random.chance(0.5)
+        && deleteStuckRestores(operator, stored)
         && discard(operator)) {
       caller.world().counts().add("other history", "discarded");
     }
@@ -207,6 +211,38 @@ final class SecondHistory {
 
   private static <Q, R> void send(Operator operator, MethodDescriptor<Q, R> method, Q request) {
     operator.send(method, request, response -> {}, problem -> {});
+  }
+
+  /**
+   * A restore waits for ever if the first history has swept its source. Its error says to delete
+   * it.
+   */
+  private boolean deleteStuckRestores(Operator operator, List<String> stored) {
+    return operator.await(
+        "a restore without a source can be deleted",
+        () -> {
+          Optional<String> stuck =
+              cluster.image().partitionsByRaftGroup().values().stream()
+                  .filter(placed -> lacksSource(placed, stored))
+                  .map(placed -> placed.topic().name())
+                  .findFirst();
+          stuck.ifPresent(
+              topic ->
+                  send(
+                      operator,
+                      TopicServiceGrpc.getDeleteTopicMethod(),
+                      DeleteTopicRequest.newBuilder().setTopic(topic).build()));
+          return stuck;
+        });
+  }
+
+  private boolean lacksSource(PartitionOfTopic placed, List<String> stored) {
+    TopicTiering.Source source =
+        TopicTiering.sourceOf(placed.topic().config(), placed.partition().partition());
+    return source != null
+        && !backup.isAdopted(placed.partition().raftGroupId())
+        && stored.stream()
+            .noneMatch(key -> key.startsWith(backup.keys.manifests(source.raftGroupId())));
   }
 
   private boolean discard(Operator operator) {
