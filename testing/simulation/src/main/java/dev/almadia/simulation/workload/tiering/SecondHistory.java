@@ -3,7 +3,6 @@ package dev.almadia.simulation.workload.tiering;
 
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.simulation.cluster.Convergence;
@@ -17,6 +16,7 @@ import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.DiscardOtherHistoriesRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.RestoreSource;
 import dev.almadia.v1.Tiering;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
@@ -236,13 +236,17 @@ final class SecondHistory {
         });
   }
 
+  /** Whether the manifest that a partition must adopt was gone before the put-back. */
   private boolean lacksSource(PartitionOfTopic placed, List<String> stored) {
-    TopicTiering.Source source =
-        TopicTiering.sourceOf(placed.topic().config(), placed.partition().partition());
-    return source != null
-        && !backup.isAdopted(placed.partition().raftGroupId())
-        && stored.stream()
-            .noneMatch(key -> key.startsWith(backup.keys.manifests(source.raftGroupId())));
+    long groupId = placed.partition().raftGroupId();
+    int partition = placed.partition().partition();
+    RestoreSource from = placed.topic().config().getRestoredFrom();
+    String begun = backup.list(groupId).state().getRestore().getManifest();
+    String manifest =
+        begun.isEmpty() && partition < from.getManifestsCount()
+            ? from.getManifests(partition)
+            : begun;
+    return !backup.isAdopted(groupId) && stored.stream().noneMatch(key -> key.contains(manifest));
   }
 
   private boolean discard(Operator operator) {
