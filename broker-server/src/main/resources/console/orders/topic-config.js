@@ -124,7 +124,7 @@ export const TOPIC_SETTINGS = [
     fallback: 'synced',
     closed: true,
     words: { synced: 'DURABILITY_QUORUM_SYNCED', buffered: 'DURABILITY_QUORUM_BUFFERED' },
-    about: 'With buffered, acknowledged records can be lost if a majority loses power at once.',
+    about: 'With buffered, a power loss can lose the newest acknowledged records.',
   },
   { key: 'compression', field: 'compression', fallback: 'any', closed: true, words: CODECS, about: 'The codecs that new batches may use.' },
   {
