@@ -54,12 +54,16 @@ public final class FeatureWarnings {
     return warnings;
   }
 
-  /** Says what changes if an existing topic is compacted, and which queue groups lose records. */
-  public static void ofCompaction(Admin admin, String topic, Console console) {
+  /** Says what compaction does to the offsets and moved keys of an existing topic. */
+  public static void ofGaps(String topic, Console console) {
     console.say(
         "compaction leaves gaps in the offsets of topic '"
             + topic
             + "'; if partitions were added, a moved key keeps its old value in its former one");
+  }
+
+  /** Names the queue groups that lose records if this topic is compacted. */
+  public static void ofCompaction(Admin admin, String topic, Console console) {
     lookUp(() -> ofCompaction(topic, admin.queues().list("", false)), console);
   }
 

@@ -466,6 +466,9 @@ public final class TopicsCommand {
         }
         new SchemaHints(client, console).warnOfSettings(updated, config.keySet());
         FeatureWarnings.ofSettings(updated, config.keySet(), console);
+        if (TopicConfigs.isCompacted(changed.getConfig())) {
+          FeatureWarnings.ofGaps(topic, console);
+        }
       }
       console.say(validateOnly ? "valid; nothing was changed" : "changed");
       return ExitCode.OK;
