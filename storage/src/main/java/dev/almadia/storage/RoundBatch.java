@@ -170,6 +170,7 @@ final class RoundBatch {
         life > formerLife || (write.destroy() && life == formerLife),
         groupId,
         "is damaged, and cannot come back as " + ReplicaId.show(replica.selfId()));
+    revives = true;
     deleteAllRows(groupId);
     return GroupState.empty(GroupMeta.created(replica));
   }
