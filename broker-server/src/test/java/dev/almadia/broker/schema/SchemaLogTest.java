@@ -141,6 +141,7 @@ class SchemaLogTest {
       change(cluster, survivor, "late");
       cluster.start(first);
       await().until(() -> gauge(cluster, first, "almadia.schemas") == 9);
+      cluster.awaitReady();
       assertThat(read(cluster, first, "late")).contains("FULL");
 
       cluster.running().stream().filter(id -> id != survivor).forEach(cluster::kill);
