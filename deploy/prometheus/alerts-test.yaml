@@ -541,6 +541,22 @@ tests:
               explain: UPLOADS_LATE
               runbook: docs/alerts.md#uploads_late
 
+  - name: a segment is lost until its records are trimmed
+    interval: 1m
+    input_series:
+      - {series: 'almadia_segments_lost{instance="1"}', values: 0 0 1 1 0}
+    alert_rule_test:
+      - {alertname: AlmadiaSegmentLost, eval_time: 1m}
+      - alertname: AlmadiaSegmentLost
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "1"}
+            exp_annotations:
+              summary: "1 finds no intact copy of a segment"
+              explain: SEGMENT_LOST
+              runbook: docs/alerts.md#segment_lost
+      - {alertname: AlmadiaSegmentLost, eval_time: 4m}
+
   - name: one broker misses an object
     interval: 1m
     input_series:

@@ -309,6 +309,14 @@ groups:
           explain: CERTIFICATE_RELOAD_FAILED
           runbook: docs/alerts.md#certificate_reload_failed
 
+      - alert: AlmadiaSegmentLost
+        expr: almadia_segments_lost > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} finds no intact copy of a segment"
+          explain: SEGMENT_LOST
+          runbook: docs/alerts.md#segment_lost
+
       - alert: AlmadiaObjectStoreFailing
         expr: increase(almadia_object_failures_total[5m]) > 0
         for: 10m

@@ -166,6 +166,7 @@ class Faults:
             self.client.produce("archive", value)
         member = self.stop_clients()
         self.spoil_certificates()
+        self.lose_segment()
         self.lose_objects()
         self.abandon_queue()
         self.block_queue()
@@ -243,6 +244,20 @@ class Faults:
         self.cluster.helpers.append(member)
         wait_until(lambda: self.cluster.metric(1, "almadia_group_delivered_records_total"), "the member gets records", 60)
         return member
+
+    def lose_segment(self) -> None:
+        """The only replica of a compacted partition loses its file."""
+        config = {"compaction": "COMPACTION_ON"}
+        self.client.call("TopicService/CreateTopic", topic={"topic": "table", "partitions": 1, "replicationFactor": 1, "config": config})
+        self.client.call("ProducerService/Produce", topic="table", batch={"records": {"records": [{"key": "a2V5", "value": "MQ=="}]}})
+        self.client.call("TopicService/CompactPartition", topic="table")
+        self.cause("SEGMENT_LOST")
+        for path in self.cluster.directory.glob("data-*/segments/*/*"):
+            path.unlink(missing_ok=True)
+        self.cluster.cli("partitions", "verify", "table", check=False)
+        self.expect("SEGMENT_LOST")
+        self.client.call("TopicService/DeleteTopic", topic="table")
+        self.expect_end("SEGMENT_LOST")
 
     def lose_objects(self) -> None:
         """An object is deleted, and then the whole store is away."""

@@ -538,6 +538,11 @@ public enum Metric {
       "almadia.segments.missing",
       "segments",
       "Listed segments that this broker has yet to copy"),
+  SEGMENTS_LOST(
+      Kind.GAUGE,
+      "almadia.segments.lost",
+      "segments",
+      "Missing segments of which no replica has an intact copy"),
   SEGMENTS_DAMAGED(
       Kind.COUNTER,
       "almadia.segments.damaged",

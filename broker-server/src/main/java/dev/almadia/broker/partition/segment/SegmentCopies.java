@@ -79,6 +79,7 @@ public final class SegmentCopies {
 
   // Written by the thread of the segments, read by a scrape.
   private volatile int missingCount;
+  private volatile int lostCount;
 
   private record Preparation(String name, CompletableFuture<Boolean> isHeld) {}
 
@@ -92,6 +93,7 @@ public final class SegmentCopies {
     this.preparations = work.new Turns(JOBS_AT_ONCE);
     this.repairs = work.new Turns(JOBS_AT_ONCE);
     Metric.SEGMENTS_MISSING.read(broker.meters(), this, copies -> copies.missingCount);
+    Metric.SEGMENTS_LOST.read(broker.meters(), this, copies -> copies.lostCount);
   }
 
   /** Serves ReadSegment. */
@@ -284,9 +286,11 @@ public final class SegmentCopies {
     preparing.values().removeIf(job -> job.isHeld.isDone());
     retryNanos.values().removeIf(nanos -> nanos - broker.nanoTime() <= 0);
     int missing = 0;
+    int lost = 0;
     for (Partition partition : listing) {
       int own = partition.segments().shelf().missing(partition.segments().list()).size();
       missing += own;
+      lost += own == 0 ? 0 : partition.segments().report().getLost();
       boolean isEvicting = evictions.evictOld(partition);
       if (objectRepairs.turn(partition) || isEvicting || own > 0) {
         incomplete.add(partition.raftGroupId());
@@ -298,6 +302,7 @@ public final class SegmentCopies {
       }
     }
     missingCount = missing;
+    lostCount = lost;
     objectRepairs.forgetClosed();
     List.copyOf(local.raftGroups()).forEach(this::sweep);
     return incomplete;

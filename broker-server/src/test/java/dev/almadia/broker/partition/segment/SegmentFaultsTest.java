@@ -28,6 +28,7 @@ import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.TrimPartitionRequest;
 import io.grpc.StatusRuntimeException;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -240,6 +241,8 @@ class SegmentFaultsTest {
                     == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     assertThat(refusalOf(this::latest)).isEqualTo(ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     assertThat(health().getFindingsList()).extracting(Finding::getCode).contains("SEGMENT_LOST");
+    Gauge lost = cluster.runningBroker(1).meters().get("almadia.segments.lost").gauge();
+    await().until(() -> lost.value() == 1);
 
     assertThat(
             topics()
@@ -253,6 +256,7 @@ class SegmentFaultsTest {
             () ->
                 health().getFindingsList().stream()
                     .noneMatch(finding -> finding.getCode().equals("SEGMENT_LOST")));
+    await().until(() -> lost.value() == 0);
   }
 
   @Test
