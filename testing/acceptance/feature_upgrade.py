@@ -179,6 +179,10 @@ def demand_new_features_refused(cluster: SecuredCluster, source: str) -> None:
         if not upgraded:
             done = cluster.cli(*command, check=False)
             demand(done.returncode and "FEATURE_NOT_ENABLED" in done.stderr, f"{' '.join(command)}: exit {done.returncode}: {done.stderr}")
+    if upgraded != cluster.ids:
+        for broker in upgraded:
+            reason = cluster.apis[broker].refusal("TopicService/DiscardOtherHistories")
+            demand(reason == "FEATURE_NOT_ENABLED", f"a discard beside a released broker, at broker {broker}: {reason}")
 
 
 def use_schemas(cluster: SecuredCluster) -> None:

@@ -51,6 +51,8 @@ final class HistoryDiscard {
   CompletableFuture<DiscardOtherHistoriesResponse> start(DiscardOtherHistoriesRequest request) {
     CallContext call = CallContext.current();
     Features.check(Feature.OBJECT_STORE, context.image()).require();
+    // Brokers without this feature lack the calls of a discard.
+    Features.checkBeforeForwarding(Feature.LINEAGE, context.image()).require();
     if (!request.getClusterId().equals(context.image().clusterId())) {
       return Async.refused(
           Errors.invalid(

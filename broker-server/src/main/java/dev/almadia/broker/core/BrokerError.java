@@ -65,4 +65,9 @@ public record BrokerError(
     }
     return map;
   }
+
+  /** The same error, with what to do at the end of its message. */
+  public BrokerError withAdvice(String advice) {
+    return new BrokerError(reason, message + "; " + advice, metadata, retryAfterMs, newer);
+  }
 }

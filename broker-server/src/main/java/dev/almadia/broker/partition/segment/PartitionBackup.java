@@ -189,7 +189,9 @@ final class PartitionBackup {
     if (restoring != null) {
       // Its source may be gone. The other history then has the last copy.
       return Async.refused(
-          TopicErrors.restoring(restoring.topic().name(), restoring.partition().partition()));
+          TopicErrors.restoring(restoring.topic().name(), restoring.partition().partition())
+              .withAdvice(
+                  "wait for it. If 'almadia doctor' says that its source is missing, restore the topic from the other history, and delete this one"));
     }
     return isReady()
         ? sweep.discard().thenCompose(response -> verify().thenApply(ok -> response))
