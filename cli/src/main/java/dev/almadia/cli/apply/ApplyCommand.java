@@ -78,7 +78,7 @@ public final class ApplyCommand extends ClientCommand {
         hints.warnOfSettings(change.after(), change.changedSettings());
         FeatureWarnings.ofSettings(change.after(), change.changedSettings(), console);
         if (change.startsCompaction()) {
-          FeatureWarnings.ofGaps(change.after().getTopic(), console);
+          FeatureWarnings.ofGaps(change.after(), console);
           FeatureWarnings.ofCompaction(client.admin(), change.after().getTopic(), console);
         }
       }

@@ -29,7 +29,10 @@ public final class FeatureWarnings {
   public static void ofSettings(Topic topic, Collection<String> changed, Console console) {
     say(ofChecks(topic, changed), console);
     if (changed.contains("dedup.window") && topic.getConfig().getDedupWindowMs() > 0) {
-      console.say("record ids do not filter the records of transactions");
+      console.say("record ids do not deduplicate the records of transactions");
+    }
+    if (changed.contains("retention.bytes") && topic.getConfig().getRetentionBytes() > 0) {
+      console.say("records of aborted transactions count toward retention.bytes");
     }
   }
 
@@ -55,11 +58,12 @@ public final class FeatureWarnings {
   }
 
   /** Says what compaction does to the offsets and moved keys of an existing topic. */
-  public static void ofGaps(String topic, Console console) {
-    console.say(
-        "compaction leaves gaps in the offsets of topic '"
-            + topic
-            + "'; if partitions were added, a moved key keeps its old value in its former one");
+  public static void ofGaps(Topic topic, Console console) {
+    console.say("compaction leaves gaps in the offsets of topic '" + topic.getTopic() + "'");
+    if (topic.getPartitions() > 1) {
+      console.say(
+          "if partitions were added, a moved key keeps its old value in its former partition");
+    }
   }
 
   /** Names the queue groups that lose records if this topic is compacted. */

@@ -82,7 +82,7 @@ final class PartitionGrowth {
             + "% of the keys move to another partition, and their stored records stay; readers may get a key's newer records first");
     if (TopicConfigs.isCompacted(before.getConfig())) {
       console.say(
-          "warning: compaction works per partition, so a moved key keeps its old value in its former one; 'almadia get' finds it only with --partition, and a tombstone does not remove it");
+          "warning: compaction works per partition, so a moved key keeps its old value in its former partition; 'almadia get' finds it only with --partition, and a tombstone does not remove it");
     }
     if (before.getConfig().getDedupWindowMs() > 0) {
       console.say(

@@ -467,7 +467,7 @@ public final class TopicsCommand {
         new SchemaHints(client, console).warnOfSettings(updated, config.keySet());
         FeatureWarnings.ofSettings(updated, config.keySet(), console);
         if (TopicConfigs.isCompacted(changed.getConfig())) {
-          FeatureWarnings.ofGaps(topic, console);
+          FeatureWarnings.ofGaps(updated, console);
         }
       }
       console.say(validateOnly ? "valid; nothing was changed" : "changed");

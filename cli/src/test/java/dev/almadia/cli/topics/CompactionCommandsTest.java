@@ -157,7 +157,7 @@ class CompactionCommandsTest {
     produce("grown", "d=1").succeeds();
 
     assertThat(run("topics alter grown --partitions 2 --yes").succeeds().err())
-        .contains("keeps its old value in its former one");
+        .contains("keeps its old value in its former partition");
 
     await()
         .untilAsserted(

@@ -62,12 +62,36 @@ class FeatureWarningsTest {
                   .succeeds()
                   .err())
           .contains("can refuse a resend");
-      assertThat(cli.run("topics create ids --config dedup.window=1h").succeeds().err())
-          .contains("do not filter the records of transactions")
+      assertThat(
+              cli.run("topics create ids --partitions 2 --config dedup.window=1h").succeeds().err())
+          .contains("do not deduplicate the records of transactions")
           .doesNotContain("warning");
       assertThat(cli.run("topics alter ids --yes --config compaction=on").succeeds().err())
           .contains("gaps in the offsets", "if partitions were added")
           .doesNotContain("warning");
+    }
+  }
+
+  @Test
+  void aSinglePartitionHasNoMovedKeys() throws Exception {
+    try (FakeCluster cluster = new FakeCluster()) {
+      Cli cli = new Cli(cluster);
+      cli.run("topics create one --partitions 1").succeeds();
+
+      assertThat(cli.run("topics alter one --yes --config compaction=on").succeeds().err())
+          .contains("gaps in the offsets")
+          .doesNotContain("moved key");
+    }
+  }
+
+  @Test
+  void aSizeLimitSaysThatAbortedRecordsCount() throws Exception {
+    try (FakeCluster cluster = new FakeCluster()) {
+      Cli cli = new Cli(cluster);
+
+      assertThat(cli.run("topics create small --config retention.bytes=1GiB").succeeds().err())
+          .contains("aborted transactions");
+      assertThat(cli.run("topics create large").succeeds().err()).doesNotContain("aborted");
     }
   }
 
