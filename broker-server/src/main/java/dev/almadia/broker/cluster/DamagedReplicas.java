@@ -54,11 +54,10 @@ final class DamagedReplicas {
             .filter(replica -> !replica.getIsVoting())
             .map(LostReplica::getGroupId)
             .toList();
-    // The pause leaves the caller's gRPC context: these questions are the leader's own.
-    return Async.pause(context, 0)
-        .thenCompose(
-            paused ->
-                reports.ask(idle.isEmpty() ? Set.of() : context.image().brokers().keySet(), idle))
+    // The timer leaves the caller's gRPC context: these questions are the leader's own.
+    return Async.startOn(
+            Async.timer(context),
+            () -> reports.ask(idle.isEmpty() ? Set.of() : context.image().brokers().keySet(), idle))
         .thenComposeAsync(
             found ->
                 changes.start(

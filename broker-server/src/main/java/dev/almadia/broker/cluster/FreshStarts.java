@@ -158,9 +158,7 @@ final class FreshStarts {
       if (partitions.stream().noneMatch(this::isLeft)) {
         return CompletableFuture.completedFuture(Ok.OK);
       }
-      return Async.pause(context, 0)
-          .thenCompose(paused -> work.get())
-          .thenApply(done -> Ok.OK)
+      return Async.startOn(Async.timer(context), () -> work.get().thenApply(done -> Ok.OK))
           .exceptionallyCompose(
               thrown -> {
                 BrokerError error = Async.errorOf(thrown);

@@ -124,8 +124,7 @@ public final class MetadataChanges {
       if (change.validateOnly()) {
         // A leader that has unknowingly lost its majority would see stale metadata.
         return LeaderReads.read(context, MetadataImage.METADATA_GROUP, view -> view)
-            .thenCompose(unused -> Async.pause(context, 0))
-            .thenApply(unused -> validated());
+            .thenApplyAsync(unused -> validated(), Async.timer(context));
       }
       MetadataCommand command;
       try {

@@ -209,9 +209,13 @@ final class UnsafeRecovery {
         call.requestedBy(),
         plan.disks().named(),
         plan.confirm());
-    // The pause leaves the caller's gRPC context, whose end would cancel the steps.
-    return Async.pause(context, 0)
-        .thenCompose(paused -> forceMetadata(plan))
+    // The timer leaves the caller's gRPC context, whose end would cancel the steps.
+    return Async.startOn(Async.timer(context), () -> carryOut(plan, call, report));
+  }
+
+  private CompletableFuture<UnsafeRecoverResponse> carryOut(
+      RecoveryPlan plan, CallContext call, RecoveryReport report) {
+    return forceMetadata(plan)
         .thenCompose(
             ok -> records.begin(plan.start(call.requestedBy()), plan.disks().image().disks()))
         .thenCompose(

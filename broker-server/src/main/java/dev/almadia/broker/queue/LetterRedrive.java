@@ -238,8 +238,9 @@ final class LetterRedrive {
         if (count > 0) {
           return reopen(rest.subList(0, count).stream().map(this::letterAt).toList())
               .thenCompose(ok -> save())
-              .thenCompose(ok -> Async.pause(parts.broker(), 0))
-              .thenCompose(paused -> redriveInParts(List.copyOf(rest.subList(count, rest.size()))));
+              .thenComposeAsync(
+                  ok -> redriveInParts(List.copyOf(rest.subList(count, rest.size()))),
+                  Async.timer(parts.broker()));
         }
         leave(
             "Too many scattered dead letters of "

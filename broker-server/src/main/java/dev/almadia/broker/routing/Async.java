@@ -10,12 +10,14 @@ import dev.almadia.broker.transport.grpc.Statuses;
 import io.grpc.Context;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,11 +47,25 @@ public final class Async {
     }
   }
 
-  /** Completes after a pause, on a timer thread. */
+  /**
+   * Completes after a pause, on a timer thread. A step that is attached too late runs on the
+   * caller's thread; to leave that for sure, use {@link #timer}.
+   */
   public static CompletableFuture<Void> pause(BrokerContext broker, long pauseMs) {
     CompletableFuture<Void> over = new CompletableFuture<>();
     schedule(broker, () -> over.complete(null), pauseMs);
     return over;
+  }
+
+  /** Runs steps on the timer thread, outside of any call's gRPC context. */
+  public static Executor timer(BrokerContext broker) {
+    return step -> schedule(broker, step, 0);
+  }
+
+  /** Starts a job on a thread, and never on the caller's. What it throws becomes its outcome. */
+  public static <T> CompletableFuture<T> startOn(
+      Executor thread, Supplier<CompletableFuture<T>> job) {
+    return CompletableFuture.completedFuture(Ok.OK).thenComposeAsync(ok -> job.get(), thread);
   }
 
   /** Runs a step with the answer of a future or with what it failed with. */
@@ -130,7 +146,7 @@ public final class Async {
       BrokerContext broker, List<T> items, Function<T, CompletableFuture<?>> step) {
     CompletableFuture<?> last = CompletableFuture.completedFuture(Ok.OK);
     for (T item : items) {
-      last = last.thenCompose(done -> pause(broker, 0)).thenCompose(paused -> step.apply(item));
+      last = last.thenComposeAsync(done -> step.apply(item), timer(broker));
     }
     return last.thenApply(done -> Ok.OK);
   }

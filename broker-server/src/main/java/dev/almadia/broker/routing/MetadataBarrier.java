@@ -92,7 +92,7 @@ public final class MetadataBarrier {
                         ? CompletableFuture.completedFuture(false)
                         : awaitApplied(index.value(), until))
             // The callers must not go on in the shard's thread.
-            .thenCompose(isApplied -> Async.pause(broker, 0).thenApply(paused -> isApplied));
+            .thenApplyAsync(isApplied -> isApplied, Async.timer(broker));
     return Async.within(broker, passed, ROUND_MS, false);
   }
 

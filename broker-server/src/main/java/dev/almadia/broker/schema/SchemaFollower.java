@@ -139,7 +139,7 @@ final class SchemaFollower {
     }
     // The round belongs to no call. It may end on a shard's thread, where callers must not go on.
     Async.whenDone(
-        Async.decided(Async.pause(broker, 0).thenCompose(paused -> round())),
+        Async.decided(Async.startOn(Async.timer(broker), this::round)),
         (outcome, thrown) -> Async.schedule(broker, () -> end(served, outcome), 0));
   }
 

@@ -267,7 +267,7 @@ final class SchemaWriter {
       after(
           // The answer may come on a shard's thread, where the caller must not go on.
           Async.decided(partition.append(request, Hop.PROXY, deadline))
-              .thenCompose(answer -> Async.pause(broker, 0).thenApply(paused -> answer)),
+              .thenApplyAsync(answer -> answer, Async.timer(broker)),
           answer -> {
             if (answer.isRefused()) {
               refused(batch, answer.error());

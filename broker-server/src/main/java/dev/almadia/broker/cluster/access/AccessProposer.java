@@ -160,8 +160,7 @@ final class AccessProposer {
    */
   private CompletableFuture<MetadataImage> currentImage() {
     return LeaderReads.read(context, MetadataImage.METADATA_GROUP, view -> view)
-        .thenCompose(view -> Async.pause(context, 0))
-        .thenApply(unused -> context.image());
+        .thenApplyAsync(view -> context.image(), Async.timer(context));
   }
 
   private CompletableFuture<Outcome> change(

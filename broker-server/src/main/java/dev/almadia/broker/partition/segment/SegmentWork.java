@@ -124,15 +124,7 @@ public final class SegmentWork implements Executor {
 
   /** Starts a job on this thread. What it throws becomes its outcome. */
   <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> job) {
-    return startOn(this, job);
-  }
-
-  /** The job is attached first. If the thread were faster than that, the caller would run it. */
-  static <T> CompletableFuture<T> startOn(Executor thread, Supplier<CompletableFuture<T>> job) {
-    CompletableFuture<Ok> turn = new CompletableFuture<>();
-    CompletableFuture<T> outcome = turn.thenCompose(ok -> job.get());
-    thread.execute(() -> turn.complete(Ok.OK));
-    return outcome;
+    return Async.startOn(this, job);
   }
 
   /** Repeats a step until it says false. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.partition.segment;
+package dev.almadia.broker.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,9 +8,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-class SegmentWorkTest {
+class AsyncTest {
   @Test
-  void aJobRunsOnTheThreadOfTheSegmentsEvenIfThatOvertakesTheCaller() {
+  void aJobRunsOnItsThreadEvenIfThatOvertakesTheCaller() {
     Executor overtaking =
         step -> {
           Thread thread = new Thread(step, "segments");
@@ -19,7 +19,7 @@ class SegmentWorkTest {
         };
 
     CompletableFuture<String> ranOn =
-        SegmentWork.startOn(
+        Async.startOn(
             overtaking, () -> CompletableFuture.completedFuture(Thread.currentThread().getName()));
 
     assertThat(ranOn).isCompletedWithValue("segments");
