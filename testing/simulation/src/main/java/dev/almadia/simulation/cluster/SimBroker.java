@@ -186,16 +186,22 @@ public final class SimBroker implements BrokerWatch {
     deployment = Deployment.NONE;
   }
 
-  /** Kills the broker, and keeps the fault injector from starting it until the steps have run. */
-  public void keepDownDuring(Runnable steps) {
+  /** Kills the broker, and keeps the fault injector from starting it until {@link #bringUp}. */
+  public void keepDown() {
     kill(false);
     isKeptDown = true;
-    try {
-      steps.run();
-    } finally {
-      isKeptDown = false;
-    }
+  }
+
+  /** Starts the broker even if it was kept down. */
+  public void bringUp() {
+    isKeptDown = false;
     start();
+  }
+
+  public void keepDownDuring(Runnable steps) {
+    keepDown();
+    steps.run();
+    bringUp();
   }
 
   /** Starts a process on the disk as it is; does nothing where no broker is deployed. */

@@ -210,7 +210,7 @@ public final class SimCluster {
     disks.forEach((id, copy) -> broker(id).disk().putBack(copy));
     world.bucket().beginHistory();
     newest = MetadataImage.EMPTY;
-    disks.keySet().forEach(id -> broker(id).start());
+    disks.keySet().forEach(id -> broker(id).bringUp());
   }
 
   /** Asks the metadata leader to pause leader balancing. Returns whether it is paused. */

@@ -97,8 +97,9 @@ public final class LostDiskWorkload implements Workload {
     TopicImage forgotten = random.chance(0.5) ? createWithout(survivors, lost) : null;
     MetadataImage before = cluster.image();
     lost.forEach(id -> cluster.broker(id).loseDisk());
-    survivors.forEach(id -> cluster.broker(id).start());
-    lost.stream().filter(id -> random.chance(0.7)).forEach(id -> cluster.broker(id).start());
+    lost.forEach(id -> cluster.broker(id).keepDown());
+    survivors.forEach(id -> cluster.broker(id).bringUp());
+    lost.stream().filter(id -> random.chance(0.7)).forEach(id -> cluster.broker(id).bringUp());
     cluster.runFor(random.between(0, 8_000));
     calls.check(
         cluster.image().disks().equals(before.disks()),
@@ -110,7 +111,7 @@ public final class LostDiskWorkload implements Workload {
       breakOff(lost, survivors);
     }
     calls.await("an unsafe recovery brings back all partitions", () -> recover(lost, survivors));
-    lost.forEach(id -> cluster.broker(id).start());
+    lost.forEach(id -> cluster.broker(id).bringUp());
     small.check(lost, knowsEnds, knowsCommits);
     calls.await(
         "new disks are admitted and filled",
@@ -135,7 +136,7 @@ public final class LostDiskWorkload implements Workload {
       return null;
     }
     knowsEnds = false;
-    survivors.forEach(id -> cluster.broker(id).kill(false));
+    survivors.forEach(id -> cluster.broker(id).keepDown());
     Topic topic = calls.createTopic("forgotten", List.of(lost.subList(0, 1)));
     return cluster.image().topic(topic.getTopic());
   }

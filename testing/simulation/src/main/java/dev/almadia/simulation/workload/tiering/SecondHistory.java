@@ -74,7 +74,10 @@ final class SecondHistory {
     backup.groups().forEach(groupId -> versions.put(groupId, backup.list(groupId).version()));
   }
 
-  /** A copy just before a restore ends often has all catalogs, so none shows the other history. */
+  /**
+   * Sometimes copies the disks again while a restore is copying. They then know all catalogs, so
+   * only the manifests show the other history.
+   */
   void copyIfRestoring() {
     if (!disks.isEmpty()
         && backup.uploaded().stream().anyMatch(one -> !one.segment().getSource().isEmpty())
@@ -93,7 +96,7 @@ final class SecondHistory {
                 .filter(groupId -> TieringRules.copyBytes(backup.manifest(groupId)) > 0)
                 .map(groupId -> "group " + groupId)
                 .findFirst())) {
-      cluster.deployed().forEach(id -> cluster.broker(id).kill(false));
+      cluster.deployed().forEach(id -> cluster.broker(id).keepDown());
       cluster.runFor(bucket.config().keepMs());
     }
   }
@@ -246,7 +249,9 @@ final class SecondHistory {
         begun.isEmpty() && partition < from.getManifestsCount()
             ? from.getManifests(partition)
             : begun;
-    return !backup.isAdopted(groupId) && stored.stream().noneMatch(key -> key.contains(manifest));
+    return !manifest.isEmpty()
+        && !backup.isAdopted(groupId)
+        && stored.stream().noneMatch(key -> key.contains(manifest));
   }
 
   private boolean discard(Operator operator) {
