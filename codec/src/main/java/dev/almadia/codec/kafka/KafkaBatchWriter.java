@@ -158,6 +158,16 @@ public final class KafkaBatchWriter {
     return batch;
   }
 
+  /** A batch without records, as Kafka's compaction leaves it. A consumer moves past its offset. */
+  public static KafkaBatch empty(long offset) {
+    KafkaBatchWriter writer = new KafkaBatchWriter(KafkaRecords.NO_TIMESTAMP, 0);
+    writer.baseTimestampMs = KafkaRecords.NO_TIMESTAMP;
+    KafkaBatch batch = writer.finish();
+    batch.place(offset, NONE, KafkaRecords.NO_TIMESTAMP);
+    batch.endAt(offset);
+    return batch;
+  }
+
   /** The headers that Kafka's consumers see: a record id is one of them. */
   public static List<Header> headersOf(Record record) {
     if (record.getRecordId().isEmpty()) {

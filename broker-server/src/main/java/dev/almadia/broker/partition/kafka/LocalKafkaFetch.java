@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.partition.log.Partition;
@@ -21,6 +22,8 @@ import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.LongPoll;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.transport.grpc.ByteSlices;
+import dev.almadia.codec.kafka.KafkaBatchWriter;
 import dev.almadia.internal.v1.FetchKafkaRequest;
 import dev.almadia.internal.v1.KafkaRead;
 import dev.almadia.internal.v1.KafkaReadResult;
@@ -261,6 +264,11 @@ final class LocalKafkaFetch {
     if (scan == null) {
       resume(true);
       return null;
+    }
+    if (scan.batches().isEmpty() && scan.nextOffset() >= range.endOffset()) {
+      // A restored partition can end in a gap, and a consumer moves on only by batches.
+      scan.add(
+          ByteSlices.share(KafkaBatches.bytesOf(KafkaBatchWriter.empty(scan.nextOffset() - 1))), 0);
     }
     isFull = scan.bytes() >= leftBytes;
     isDue |= isFull;

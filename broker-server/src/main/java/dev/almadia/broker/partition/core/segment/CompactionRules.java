@@ -159,7 +159,9 @@ public record CompactionRules(
     return count;
   }
 
-  /** The list's last record always stays, or Kafka's consumers would never reach the end. */
+  /**
+   * The list's last record always stays, so Kafka's consumers reach the end without an empty batch.
+   */
   private long expiredBefore(SegmentList list, Moment now) {
     long oldMs = now.agingMs().applyAsLong(deletesMs) - deletesMs;
     long offset = 0;

@@ -158,15 +158,24 @@ final class TableReader {
         this::failed);
   }
 
-  /** Kafka's consumers move on only by records, and cannot be told of a missed tombstone. */
+  /**
+   * Kafka's consumers move on only by batches, and cannot be told of a missed tombstone. Only a
+   * restore may make them depend on an empty batch.
+   */
   private void fetchedKafka(KafkaReadResult result) {
     SortedMap<Long, Record> read = new TreeMap<>();
+    long emptyEnd = nextOffset;
     try {
       for (KafkaBatch batch :
           KafkaBatches.split(ByteSlices.of(ByteString.copyFrom(result.getPiecesList())))) {
         for (KafkaRecords records = KafkaRecords.of(batch);
             batch.hasValidCrc() && records.next(); ) {
           read.put(records.offset(), records.toRecord());
+        }
+        if (batch.count() == 0
+            && batch.hasValidCrc()
+            && batch.nextOffset() <= table.ledger.adoption().getEndOffset()) {
+          emptyEnd = batch.nextOffset();
         }
       }
     } catch (CodecException e) {
@@ -185,7 +194,7 @@ final class TableReader {
               "from " + nextOffset + ": " + read.keySet());
     }
     mayHaveMissed = true;
-    take(wanted, wanted.isEmpty() ? nextOffset : wanted.lastKey() + 1, result.getHighWatermark());
+    take(wanted, wanted.isEmpty() ? emptyEnd : wanted.lastKey() + 1, result.getHighWatermark());
   }
 
   private void take(SortedMap<Long, Record> read, long next, long end) {
