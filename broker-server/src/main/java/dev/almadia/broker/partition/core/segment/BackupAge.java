@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.segment;
 
+import com.google.common.primitives.Longs;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -18,26 +19,43 @@ public final class BackupAge {
   /** An age is too high by at most this part of the oldest one. That bounds the memory. */
   private static final int PARTS = 256;
 
-  /** By an end of the log: when the first of the records since the previous end was seen. */
-  private final NavigableMap<Long, Long> seenNanos = new TreeMap<>();
+  /** A leader looks every second, unless it is paused or the partition sleeps. */
+  private static final long USUAL_INTERVAL_MS_MAX = 1_200;
+
+  /**
+   * When a record was first seen.
+   *
+   * @param unseenMs for how long it may have been there before; 0 after a usual interval
+   */
+  private record Seen(long nanos, long unseenMs) {}
+
+  /** By an end of the log, for the first of the records since the previous end. */
+  private final NavigableMap<Long, Seen> seenByEnd = new TreeMap<>();
+
+  private long observedNanos;
 
   /** The end of the log when this leader first looked; -1 before that. */
   private long inheritedEnd = -1;
 
   /** Notes the end of the acknowledged records, and forgets those before the backup's end. */
   public void observe(long endOffset, long savedEnd, long nowNanos) {
+    long intervalMs =
+        inheritedEnd < 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(nowNanos - observedNanos);
+    observedNanos = nowNanos;
     inheritedEnd = inheritedEnd < 0 ? endOffset : inheritedEnd;
-    Map.Entry<Long, Long> last = seenNanos.lastEntry();
+    Map.Entry<Long, Seen> last = seenByEnd.lastEntry();
     if (last == null || endOffset > last.getKey()) {
       if (last != null
-          && nowNanos - last.getValue() < (nowNanos - seenNanos.firstEntry().getValue()) / PARTS) {
-        seenNanos.remove(last.getKey());
-        seenNanos.put(endOffset, last.getValue());
+          && nowNanos - last.getValue().nanos()
+              < (nowNanos - seenByEnd.firstEntry().getValue().nanos()) / PARTS) {
+        seenByEnd.remove(last.getKey());
+        seenByEnd.put(endOffset, last.getValue());
       } else {
-        seenNanos.put(endOffset, nowNanos);
+        seenByEnd.put(
+            endOffset, new Seen(nowNanos, intervalMs > USUAL_INTERVAL_MS_MAX ? intervalMs : 0));
       }
     }
-    seenNanos.headMap(savedEnd, true).clear();
+    seenByEnd.headMap(savedEnd, true).clear();
     inheritedEnd = Math.max(inheritedEnd, Math.min(endOffset, savedEnd));
   }
 
@@ -45,15 +63,18 @@ public final class BackupAge {
    * The age of a record.
    *
    * @param appendMs gives its append time. That counts only for a record from before this leader,
-   *     or one that the backup has had and lost.
+   *     or one that the backup has had and lost. It also places a record within a long interval.
    * @param unknownMs the age that such a record has if its time lies in the future
    */
   public long ageMs(
       long offset, LongSupplier appendMs, long unknownMs, long wallMs, long nowNanos) {
-    Map.Entry<Long, Long> seen = seenNanos.higherEntry(offset);
-    long heldMs = seen == null ? 0 : TimeUnit.NANOSECONDS.toMillis(nowNanos - seen.getValue());
+    Map.Entry<Long, Seen> first = seenByEnd.higherEntry(offset);
+    Seen seen = first == null ? new Seen(nowNanos, 0) : first.getValue();
+    long heldMs = TimeUnit.NANOSECONDS.toMillis(nowNanos - seen.nanos());
     if (offset >= inheritedEnd) {
-      return heldMs;
+      return seen.unseenMs() == 0
+          ? heldMs
+          : Longs.constrainToRange(wallMs - appendMs.getAsLong(), heldMs, heldMs + seen.unseenMs());
     }
     long byClockMs = wallMs - appendMs.getAsLong();
     return byClockMs < -SKEW_MS ? unknownMs + heldMs : Math.max(heldMs, byClockMs);

@@ -29,6 +29,16 @@ class BackupAgeTest {
   }
 
   @Test
+  void aPauseOfTheLeaderMakesNoRecordYounger() {
+    age.observe(10, 10, 0);
+    age.observe(11, 10, 7 * SECOND_NANOS);
+
+    assertThat(ageMs(10, WALL_MS - 9_500, 10)).isEqualTo(9_500);
+    assertThat(ageMs(10, WALL_MS - MONTH_MS, 10)).isEqualTo(10_000);
+    assertThat(ageMs(10, WALL_MS + MONTH_MS, 10)).isEqualTo(3_000);
+  }
+
+  @Test
   void aChangeOfLeadersMakesNoRecordYounger() {
     age.observe(10, 0, 0);
     assertThat(ageMs(0, WALL_MS - 90_000, 1)).isEqualTo(90_000);
