@@ -44,14 +44,12 @@ public sealed interface Job {
    * @param endOffsetMax it ends there at the latest
    * @param oldMs or where its records become younger than this, so that the old ones can be
    *     compacted
-   * @param stableEnd the last stable offset when the roll was chosen
-   * @param queueBytes the size of the queue entries that the log had then
    */
-  record Roll(long endOffsetMax, long oldMs, boolean indexesKeys, long stableEnd, long queueBytes)
+  record Roll(long endOffsetMax, long oldMs, boolean indexesKeys, QueueEntries queueEntries)
       implements Job {
     /**
-     * The change that lists the rolled segment. Queue entries may lie anywhere up to the stable
-     * end. So they count as passed only if the segment reaches it, and else cause another roll.
+     * The change that lists the rolled segment. The queue entries count as passed only if the
+     * segment reaches their end, and else cause another roll.
      *
      * @param endBytes the bytes of all batches before the segment's end
      */
@@ -59,9 +57,13 @@ public sealed interface Job {
       return SegmentChange.newBuilder()
           .setSegment(segment)
           .setEndBytes(endBytes)
-          .setQueueBytes(segment.getEndOffset() >= stableEnd ? queueBytes : 0);
+          .setQueueBytes(
+              segment.getEndOffset() >= queueEntries.endOffset() ? queueEntries.bytes() : 0);
     }
   }
+
+  /** Queue entries of this size lie anywhere in the log before the record at an offset. */
+  record QueueEntries(long endOffset, long bytes) {}
 
   /** Adds a key index to a segment that was rolled without compaction. It removes no record. */
   record IndexKeys(Segment segment) implements Job {}

@@ -22,6 +22,7 @@ import java.util.function.Consumer;
  * @param unmerged the last list of a tiered topic in which nothing was worth a merge
  * @param pauses until when each kind of job pauses after a failure, by the monotonic clock
  * @param passedEnd the end of the last pass that left out a lost segment, and so added no mark
+ * @param queueEntries those that the last roll was to pass
  */
 public record PlannerState(
     boolean hasFailed,
@@ -33,7 +34,8 @@ public record PlannerState(
     SegmentList unmerged,
     PlainRolls plainRolls,
     Map<Job.Kind, Long> pauses,
-    long passedEnd) {
+    long passedEnd,
+    Job.QueueEntries queueEntries) {
   static final long NONE = Long.MIN_VALUE;
 
   public static final PlannerState INITIAL =
@@ -47,7 +49,8 @@ public record PlannerState(
           SegmentList.EMPTY,
           PlainRolls.INITIAL,
           Map.of(),
-          0);
+          0,
+          new Job.QueueEntries(0, 0));
 
   /**
    * A broker runs one pass at a time, which bounds its memory. So a pass goes through these stages
@@ -186,6 +189,7 @@ public record PlannerState(
     PlainRolls plainRolls = plainRolls();
     Map<Job.Kind, Long> pauses = pauses();
     long passedEnd = passedEnd();
+    Job.QueueEntries queueEntries = queueEntries();
 
     private PlannerState build() {
       return new PlannerState(
@@ -198,7 +202,8 @@ public record PlannerState(
           unmerged,
           plainRolls,
           pauses,
-          passedEnd);
+          passedEnd,
+          queueEntries);
     }
   }
 }

@@ -125,9 +125,8 @@ public final class SegmentPlanner {
 
     boolean rollYields = before.hasJustRolled() && (mayIndex || state.hasPassTurn());
     if (!rollYields && isCompactedRollDue(facts, log, state, rules)) {
-      return new Plan(
-          roll(log, NO_LIMIT, rules.oldMs(now), true),
-          state.with(next -> next.hasJustRolled = true));
+      return roll(
+          log, NO_LIMIT, rules.oldMs(now), true, state.with(next -> next.hasJustRolled = true));
     }
     if (unindexed != null && mayIndex) {
       return new Plan(new Job.IndexKeys(unindexed), state);
@@ -246,7 +245,7 @@ public final class SegmentPlanner {
             || limits.isFull(
                 log.loggedBytes() - first.startBytes(),
                 log.highWatermark() - first.firstOffset()))) {
-      return new Plan(roll(log, NO_LIMIT, NO_LIMIT, false), state);
+      return roll(log, NO_LIMIT, NO_LIMIT, false, state);
     }
     SegmentList list = facts.list();
     if (list.equals(state.unmerged())
@@ -266,7 +265,7 @@ public final class SegmentPlanner {
   /** Unless its log needs a cut, a plain topic rolls only when the broker has time and room. */
   private Plan nextPlain(SegmentFacts facts, Log log, PlannerState before) {
     if (log.needsCut().getAsBoolean() && firstRollable(facts, log, before) != null) {
-      return new Plan(roll(log, NO_LIMIT, NO_LIMIT, false), before);
+      return roll(log, NO_LIMIT, NO_LIMIT, false, before);
     }
     // This spares the read for a partition that has never had a segment's worth of records.
     boolean mayBeFull = limits.isFull(log.loggedBytes(), log.highWatermark());
@@ -281,13 +280,28 @@ public final class SegmentPlanner {
     long endOffset = rolls.dueBefore(first, limits);
     boolean mayRoll =
         facts.broker().journalLoad() <= 1 && facts.broker().roomBytes() > 2 * limits.bytes();
-    return new Plan(
-        endOffset > 0 && mayRoll ? roll(log, endOffset, NO_LIMIT, false) : new Job.Nothing(),
-        before.with(next -> next.plainRolls = rolls));
+    PlannerState state = before.with(next -> next.plainRolls = rolls);
+    return endOffset > 0 && mayRoll
+        ? roll(log, endOffset, NO_LIMIT, false, state)
+        : new Plan(new Job.Nothing(), state);
   }
 
-  private static Job roll(Log log, long endOffsetMax, long oldMs, boolean indexesKeys) {
-    return new Job.Roll(endOffsetMax, oldMs, indexesKeys, log.stableEnd(), log.queueBytes());
+  /**
+   * No roll reaches the queue entries behind an open Kafka transaction. A busy partition always has
+   * one, so its rolls keep their aim until they have passed it.
+   */
+  private static Plan roll(
+      Log log, long endOffsetMax, long oldMs, boolean indexesKeys, PlannerState state) {
+    boolean keepsAim =
+        log.stableEnd() < log.highWatermark()
+            && log.unrolledOffset() < state.queueEntries().endOffset();
+    Job.QueueEntries aim =
+        keepsAim
+            ? state.queueEntries()
+            : new Job.QueueEntries(log.highWatermark(), log.queueBytes());
+    return new Plan(
+        new Job.Roll(endOffsetMax, oldMs, indexesKeys, aim),
+        state.with(next -> next.queueEntries = aim));
   }
 
   private static boolean isTiered(SegmentFacts facts) {

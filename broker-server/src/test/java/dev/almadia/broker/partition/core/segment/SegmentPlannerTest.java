@@ -234,6 +234,33 @@ class SegmentPlannerTest {
   }
 
   @Test
+  void queueEntriesBehindAnOpenTransactionCauseARollWhenItEnds() {
+    ModelPartition partition = with(plain().append(2), p -> p.queueBytes = 700);
+    partition.firstOpenOffset = 1;
+
+    partition.runUntilIdle();
+    assertThat(partition.queueBytes).isEqualTo(700);
+
+    partition.firstOpenOffset = Long.MAX_VALUE;
+    partition.runUntilIdle();
+    assertThat(partition.list.endOffset()).isEqualTo(2);
+    assertThat(partition.queueBytes).isZero();
+  }
+
+  @Test
+  void queueEntriesArePassedAlthoughSomeTransactionIsAlwaysOpen() {
+    ModelPartition partition = with(plain().append(2), p -> p.queueBytes = 700);
+    partition.firstOpenOffset = 1;
+    partition.runUntilIdle();
+
+    partition.append(1).firstOpenOffset = 2;
+    partition.queueBytes += 50;
+    partition.runUntilIdle();
+
+    assertThat(partition.queueBytes).isEqualTo(50);
+  }
+
+  @Test
   void aRollDoesNotCountQueueEntriesThatCameAfterItsStart() {
     ModelPartition partition = with(plain().append(1), p -> p.queueBytes = 700);
     Job roll = partition.plan();
@@ -249,10 +276,12 @@ class SegmentPlannerTest {
     long none = Long.MAX_VALUE;
     ModelPartition young = with(compacted().append(FULL), p -> p.config.setCompactionMinAgeMs(9));
 
-    assertThat(young.plan()).isEqualTo(new Job.Roll(none, young.nowMs - 9, true, FULL, 0));
-    assertThat(tiered().append(FULL).plan()).isEqualTo(new Job.Roll(none, none, false, FULL, 0));
+    assertThat(young.plan())
+        .isEqualTo(new Job.Roll(none, young.nowMs - 9, true, new Job.QueueEntries(FULL, 0)));
+    assertThat(tiered().append(FULL).plan())
+        .isEqualTo(new Job.Roll(none, none, false, new Job.QueueEntries(FULL, 0)));
     assertThat(oldAndFull().append(1).plan())
-        .isEqualTo(new Job.Roll(FULL, none, false, FULL + 1, 0));
+        .isEqualTo(new Job.Roll(FULL, none, false, new Job.QueueEntries(FULL + 1, 0)));
   }
 
   @Test
