@@ -2,6 +2,8 @@
 package dev.almadia.simulation.check;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.internal.v1.Adoption;
@@ -17,6 +19,7 @@ import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.v1.Record;
+import dev.almadia.v1.TopicConfig;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
@@ -53,6 +56,9 @@ public final class SegmentLedger {
 
   /** The lowest version of the list at which a replica has deleted each file. */
   private final Map<String, Long> deletedAt = new HashMap<>();
+
+  /** The newest revision of each broker's metadata in which tiering was off. */
+  private final Map<Integer, Long> untieredAt = new HashMap<>();
 
   /** The segments that are in the object store. */
   private final Set<String> objects = new HashSet<>();
@@ -107,6 +113,19 @@ public final class SegmentLedger {
   /** The topic has compaction on. */
   public void mayBeCompacted() {
     mayBeCompacted = true;
+  }
+
+  /** A broker has applied metadata with these settings of the topic. */
+  public void configured(int brokerId, long revision, TopicConfig topic) {
+    mayBeCompacted |= TopicCompaction.isOn(topic);
+    if (!TopicTiering.isOn(topic)) {
+      untieredAt.put(brokerId, revision);
+    }
+  }
+
+  /** It changes whenever a broker sees tiering off, however briefly. */
+  public long untieredAt(int brokerId) {
+    return untieredAt.getOrDefault(brokerId, 0L);
   }
 
   public void finished(int brokerId, String name, byte[] bytes) {

@@ -11,7 +11,6 @@ import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
-import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.server.BrokerServices;
 import dev.almadia.broker.server.RunningBroker;
@@ -634,9 +633,11 @@ public final class SimBroker implements BrokerWatch {
           world
               .invariants()
               .group(partition.raftGroupId(), true, TopicConfigs.isSynced(topic.config()));
-          if (TopicCompaction.isOn(topic.config())) {
-            world.invariants().segments().of(partition.raftGroupId()).mayBeCompacted();
-          }
+          world
+              .invariants()
+              .segments()
+              .of(partition.raftGroupId())
+              .configured(id, after.revision(), topic.config());
           noteSettled(before.partitionOf(partition.raftGroupId()), partition);
         }
       }

@@ -7,6 +7,7 @@ import dev.almadia.broker.partition.log.PartitionSegments;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.simulation.check.RecordLedger;
+import dev.almadia.simulation.check.SegmentLedger;
 import dev.almadia.simulation.cluster.SimBroker;
 import java.util.HashMap;
 import java.util.Locale;
@@ -27,8 +28,8 @@ final class BackupAges {
   /** A broker's clock runs slow by less. */
   private static final double DRIFT = 0.97;
 
-  /** One term of a leader, without a pause. */
-  private record Tenure(long term, long uploadedEnd, Ends ends) {}
+  /** One term of a leader, without a pause, and with tiering on throughout. */
+  private record Tenure(long term, long untieredAt, long uploadedEnd, Ends ends) {}
 
   /** When each end of the log was first seen. */
   private static final class Ends {
@@ -43,6 +44,7 @@ final class BackupAges {
 
   private final Backup backup;
   private final long groupId;
+  private final SegmentLedger ledger;
   private final RecordLedger records;
   private final Ends committed = new Ends();
   private final Map<Integer, Tenure> tenures = new HashMap<>();
@@ -50,7 +52,8 @@ final class BackupAges {
   BackupAges(Backup backup, long groupId) {
     this.backup = backup;
     this.groupId = groupId;
-    this.records = backup.cluster.world().invariants().segments().of(groupId).records();
+    this.ledger = backup.cluster.world().invariants().segments().of(groupId);
+    this.records = ledger.records();
   }
 
   /** Called several times a second. */
@@ -77,8 +80,10 @@ final class BackupAges {
   private void check(SimBroker broker, GroupView view, PartitionSegments replica) {
     long nowMillis = backup.nowMillis();
     Tenure tenure = tenures.get(broker.id());
-    if (tenure == null || tenure.term() != view.term()) {
-      tenure = new Tenure(view.term(), TieringRules.restoredEnd(replica.list()), new Ends());
+    long untieredAt = ledger.untieredAt(broker.id());
+    if (tenure == null || tenure.term() != view.term() || tenure.untieredAt() != untieredAt) {
+      tenure =
+          new Tenure(view.term(), untieredAt, TieringRules.restoredEnd(replica.list()), new Ends());
       tenures.put(broker.id(), tenure);
     }
     long offset =
