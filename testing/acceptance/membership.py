@@ -214,8 +214,8 @@ def refused(cluster, order, exit_code, reason, *words, server=None):
     print(f"  {order}\n    {done.returncode}: {lines[0]}", flush=True)
 
 
-def stays_out(cluster, name, broker_id, data, words):
-    """A broker that cannot join says why to whoever asks it."""
+def start_joining(cluster, name, broker_id, data):
+    """Returns the process and its public port."""
     public, internal = free_ports(2)
     with open(cluster.directory / f"{name}.log", "ab") as log:
         process = subprocess.Popen(
@@ -224,6 +224,19 @@ def stays_out(cluster, name, broker_id, data, words):
              "--join", f"127.0.0.1:{cluster.internal[1]}"],
             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
     cluster.helpers.append(process)
+    return process, public
+
+
+def refuses_foreign_directory(cluster, data):
+    process, _ = start_joining(cluster, "foreign", 1, data)
+    code = process.wait(timeout=60)
+    lines = (cluster.directory / "foreign.log").read_text().splitlines()
+    demand(code > 0 and len(lines) == 1 and "belongs to cluster" in lines[0] and "correct join" in lines[0], f"exit {code}: {lines}")
+
+
+def stays_out(cluster, name, broker_id, data, words):
+    """A broker that cannot join says why to whoever asks it."""
+    process, public = start_joining(cluster, name, broker_id, data)
     end = time.monotonic() + 60
     while True:
         try:
@@ -263,7 +276,7 @@ def wrong_orders(cluster, args):
     cluster.cli("brokers", "drain", "4", "--wait")
     refused(cluster, f"partitions move {TOPIC}/0 --to 1,2,4", 4, "BROKER_DRAINING", "Broker 4 is draining")
     stays_out(cluster, "in-use", 3, cluster.directory / "data-in-use", ["Broker id 3 is in use"])
-    stays_out(cluster, "foreign", 1, other.directory / "data-1", ["The data directory belongs to cluster"])
+    refuses_foreign_directory(cluster, other.directory / "data-1")
     # Back to three voters of the metadata, one of them down: another one fewer would be no majority.
     cluster.cli("topics", "delete", TOPIC, "--yes")
     cluster.cli("brokers", "decommission", "4", "--yes", "--wait")
