@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import com.google.common.collect.Sets;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.RaftGroupReport;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -275,10 +276,12 @@ final class ClusterFactsCollector {
   }
 
   private NavigableMap<Integer, ClusterFacts.Link> linksAt(MetadataImage image, long nowMillis) {
+    Set<Integer> members =
+        Sets.union(image.brokers().keySet(), image.metadataGroup().formedWith().keySet());
     synchronized (links) {
-      links.keySet().retainAll(image.brokers().keySet());
-      heardMillis.keySet().retainAll(image.brokers().keySet());
-      for (int broker : image.brokers().keySet()) {
+      links.keySet().retainAll(members);
+      heardMillis.keySet().retainAll(members);
+      for (int broker : members) {
         boolean isConnected = context.isReachable(broker);
         if (isConnected) {
           heardMillis.put(broker, context.wallMillis());

@@ -28,11 +28,15 @@ final class VoterSelector {
   /** Broker ids; the present ones, in their order, if nothing is to change. */
   List<Integer> wanted() {
     List<Integer> present = image.metadataGroup().voterBrokers();
+    if (present.stream().anyMatch(this::mayStillRegister)) {
+      return present;
+    }
     List<Integer> chosen = new ArrayList<>();
     List<Integer> gone = new ArrayList<>();
     for (int id : present) {
       if (stays(id)) {
-        (facts.isGoneFor(id, goneMillis) ? gone : chosen).add(id);
+        (facts.isGoneFor(id, goneMillis) || !image.brokers().containsKey(id) ? gone : chosen)
+            .add(id);
       }
     }
     int count = MetadataVoters.countFor(membersThatStay());
@@ -53,6 +57,15 @@ final class VoterSelector {
     }
     improveZones(chosen);
     return chosen.isEmpty() || sameAs(chosen, present) ? present : chosen;
+  }
+
+  /**
+   * Any change of voters removes an unregistered founder, which must then copy the metadata anew.
+   */
+  private boolean mayStillRegister(int id) {
+    return !image.brokers().containsKey(id)
+        && !facts.isGoneFor(id, goneMillis)
+        && !facts.isConnectedFor(id, goneMillis);
   }
 
   private static boolean sameAs(List<Integer> one, List<Integer> other) {
