@@ -69,15 +69,14 @@ public final class KafkaFetches {
     if (!request.getRack().isEmpty()) {
       return new RackReads(reads)
           .plan(request)
-          .thenComposeAsync(
+          .thenCompose(
               plan ->
                   new LocalKafkaFetch(
                           new LocalKafkaFetch.Parts(reads, cursors, checked, executor, plan),
                           request,
                           memory,
                           call.context())
-                      .start(),
-              executor);
+                      .startOnExecutor());
     }
     var parts = new LocalKafkaFetch.Parts(reads, cursors, checked, executor, RackReads.Plan.NONE);
     return call.hop() == Hop.PROXY && request.getReadsCount() > 0

@@ -116,6 +116,11 @@ final class LocalKafkaFetch {
     return done;
   }
 
+  CompletableFuture<List<KafkaReadResult>> startOnExecutor() {
+    resume(false);
+    return done;
+  }
+
   private void continuePass(boolean mayBlock) {
     while (results.size() < request.getReadsCount()) {
       KafkaReadResult result = readOrFail(request.getReads(results.size()), mayBlock);

@@ -8,6 +8,8 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.internal.v1.FetchKafkaRequest;
+import dev.almadia.internal.v1.KafkaDataServiceGrpc;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OperationRecord;
 import dev.almadia.internal.v1.SetBrokerState;
@@ -116,6 +118,24 @@ class FoundBugsTest {
 
       assertThat(got).last().asString().contains("DEADLINE_EXCEEDED");
     }
+  }
+
+  @Test
+  void aFullReadPoolFailsNoFetchWithARack() {
+    create(1, 1);
+    rests();
+    int fetches = 1_000;
+    var request = FetchKafkaRequest.newBuilder().setRack("near").setMaxBytes(1);
+    request.addReadsBuilder().setGroupId(group(0)).setMaxBytes(1);
+    var data = KafkaDataServiceGrpc.newStub(cluster.channel(client, 1));
+
+    cluster.broker(1).speed().diskPauseMillis(200);
+    for (int i = 0; i < fetches; i++) {
+      data.fetchKafka(request.build(), answer());
+    }
+
+    assertThat(cluster.runUntil(30_000, () -> answers.size() >= fetches)).isTrue();
+    assertThat(answers).noneMatch(answer -> answer instanceof Throwable);
   }
 
   /** Another coordinator may have taken newer commits. Random seeds rarely show that. */
