@@ -191,6 +191,7 @@ public final class KafkaOffsets {
     Decision<Decision.Ok> allowed =
         Features.check(Feature.KAFKA, broker.image())
             .then(ok -> TopicMirrors.checkOwn(known.topic(), "be trimmed"))
+            .then(ok -> leader.partition().trims().checkOwn(known.topic().name()))
             .then(
                 ok ->
                     Positions.checkRange(

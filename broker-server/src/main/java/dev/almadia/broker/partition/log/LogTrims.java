@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.retention.AppendTimeBounds;
@@ -98,6 +99,18 @@ public final class LogTrims {
     this.store = shared.parts.store();
     this.raftGroupId = raftGroupId;
     this.machine = machine;
+  }
+
+  /**
+   * Refuses a client's trim while the log follows a source. The log switches after its promotion,
+   * and may be newer than this broker's metadata.
+   */
+  public Decision<Decision.Ok> checkOwn(String topic) {
+    return machine.mirror().state().getOn()
+        ? Decision.refuse(
+            MirrorErrors.notWritable(
+                topic, broker.image().originOf(raftGroupId), broker.wallMillis()))
+        : Decision.ok();
   }
 
   /** Starts to remove the records before a point that was found in applied entries. */

@@ -148,6 +148,7 @@ public final class PartitionTrims {
     }
 
     private TrimPoint find(Partition partition, GroupView view) {
+      partition.trims().checkOwn(request.getTopic()).require();
       long before = request.getBeforeOffset();
       if (before > view.highWatermark()) {
         throw new BrokerException(

@@ -72,7 +72,7 @@ final class CompactionScenario {
 
   /** The same variants with a mirror. */
   static Scenario drawMirror(Scenario scenario, SimRandom seed) {
-    return draw(scenario, seed, BASES, losesDisks -> MirrorWorkload::start);
+    return draw(scenario, seed, BASES, losesDisks -> MirrorWorkload::startAlone);
   }
 
   /** The same variants with the schema registry. In some, many changes lose their answers. */

@@ -25,6 +25,8 @@ import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.PromoteTopicsRequest;
+import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.TrimPartitionRequest;
 import dev.almadia.v1.VerifyMirrorRequest;
 import io.grpc.MethodDescriptor;
 import java.util.HashMap;
@@ -83,6 +85,16 @@ public final class MirrorWorkload implements Workload {
   public static @Nullable MirrorWorkload start(ClientWorld world, @Nullable SimCluster cluster) {
     MirrorWorkload workload = new MirrorWorkload(world, Objects.requireNonNull(cluster));
     return workload.begin() ? workload : null;
+  }
+
+  /** As {@link #start}, with trims that other workloads on the same topics would not expect. */
+  public static @Nullable MirrorWorkload startAlone(
+      ClientWorld world, @Nullable SimCluster cluster) {
+    MirrorWorkload workload = start(world, cluster);
+    if (workload != null) {
+      new Pace(workload.caller, 50, workload::trimEarly).start();
+    }
+    return workload;
   }
 
   private boolean begin() {
@@ -190,6 +202,19 @@ public final class MirrorWorkload implements Workload {
         .setKey(ByteString.copyFromUtf8("own"))
         .setValue(ByteString.EMPTY);
     call(ProducerServiceGrpc.getProduceMethod(), request.build(), CALL_MILLIS, written -> {});
+  }
+
+  /** Trims a partition whose topic is promoted, before its log knows that. */
+  private void trimEarly() {
+    CopyLedger copy = anyCopy();
+    if (!copy.isPromoted() && !topic(copy.topic).isMirrored()) {
+      var request =
+          TrimPartitionRequest.newBuilder()
+              .setTopic(copy.topic)
+              .setPartition(copy.partition)
+              .setBeforeOffset(copy.state.getCopiedOffset());
+      call(TopicServiceGrpc.getTrimPartitionMethod(), request.build(), CALL_MILLIS, trimmed -> {});
+    }
   }
 
   private void useGroups() {
