@@ -121,7 +121,7 @@ final class CompactionPass {
           List<KeyMerge.Input> inputs = new ArrayList<>();
           window.forEach(found -> inputs.add(new KeyMerge.Input(rowsOf(found.segment()), found)));
           newer.next().forEach(segment -> inputs.add(new KeyMerge.Input(rowsOf(segment), null)));
-          KeyMerge merge = new KeyMerge(inputs);
+          KeyMerge merge = new KeyMerge(inputs, !plan.isMarked());
           return work.unhurried(() -> merge.step(work.limits.stepBytes()))
               .thenApply(ok -> newer.hasNext());
         });

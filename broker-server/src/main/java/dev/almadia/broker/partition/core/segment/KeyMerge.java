@@ -25,10 +25,13 @@ public final class KeyMerge {
 
   private final Iterator<Input> unopened;
 
-  // The key of the last row, and its newest record.
+  private final boolean keepsTombstones;
+
+  // The key of the last row, its newest record, and whether any of its rows so far is a tombstone.
   private long high;
   private long low;
   private long newestPlace = KeyTable.ABSENT;
+  private boolean isDeleted;
 
   /**
    * The input whose next row is due. It stays if the read of its pages throws, so a step can be
@@ -36,7 +39,14 @@ public final class KeyMerge {
    */
   private @Nullable Input advancing;
 
-  public KeyMerge(List<Input> inputs) {
+  /**
+   * Reads nothing before its first step.
+   *
+   * @param keepsTombstones whether superseded tombstones stay, because a segment that is no input
+   *     may have their values
+   */
+  public KeyMerge(List<Input> inputs, boolean keepsTombstones) {
+    this.keepsTombstones = keepsTombstones;
     this.unopened = inputs.iterator();
   }
 
@@ -51,13 +61,16 @@ public final class KeyMerge {
     for (; bytes < bytesMax && !heads.isEmpty(); bytes += SegmentIndex.ROW_BYTES) {
       Input head = heads.remove();
       KeyRows row = head.rows;
+      boolean isTombstone = KeyTable.isTombstone(row.place);
       if (newestPlace == KeyTable.ABSENT || row.high != high || row.low != low) {
         high = row.high;
         low = row.low;
         newestPlace = row.place;
-      } else if (head.superseded != null) {
-        head.superseded.add(row.number, KeyTable.isTombstone(newestPlace));
+        isDeleted = false;
+      } else if (head.superseded != null && !(isTombstone && keepsTombstones)) {
+        head.superseded.add(row.number, isDeleted);
       }
+      isDeleted |= isTombstone;
       advance(head);
     }
     return bytes;

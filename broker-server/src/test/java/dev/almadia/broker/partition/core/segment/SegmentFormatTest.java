@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -194,20 +195,11 @@ class SegmentFormatTest {
         IntStream.range(0, 6)
             .mapToObj(number -> make(random, 10_000L * number, 400, keys))
             .toList();
-    List<Superseded> found = segments.stream().map(made -> new Superseded(made.segment)).toList();
     Map<Integer, Written> newest = new HashMap<>();
     segments.forEach(made -> made.records.forEach(one -> newest.put(one.key, one)));
     long expiredBefore = 35_000;
 
-    KeyMerge merge =
-        new KeyMerge(
-            IntStream.range(0, 6)
-                .mapToObj(
-                    number -> new KeyMerge.Input(segments.get(number).rows(), found.get(number)))
-                .toList());
-    while (merge.step(1 + random.nextInt(5_000)) > 0) {
-      // until all rows are merged
-    }
+    List<Superseded> found = merge(segments, false, random);
 
     assertThat(
             IntStream.range(0, 6)
@@ -226,6 +218,52 @@ class SegmentFormatTest {
                 .mapToLong(Written::offset)
                 .sorted()
                 .toArray());
+  }
+
+  /** A restore or a shorter pass sees only the first segments. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void noPrefixOfTheSegmentsGetsADeletedValueBack(boolean isFirstLost) {
+    int lost = isFirstLost ? 1 : 0;
+    var pass = new PassPlan(List.of(), false, 0, 0, !isFirstLost);
+    for (int seed = 0; seed < 5_000; seed++) {
+      Random random = new Random(seed);
+      List<Made> segments =
+          IntStream.range(0, 3).mapToObj(number -> make(random, 100L * number, 1, 25)).toList();
+      List<Superseded> found = merge(segments.subList(lost, 3), isFirstLost, random);
+      Map<Integer, Boolean> isDeleted = new HashMap<>();
+      Map<Integer, Boolean> looksDeleted = new HashMap<>();
+
+      for (int number = 0; number < 3; number++) {
+        Made made = segments.get(number);
+        Superseded rows = number < lost ? null : found.get(number - lost);
+        LongPredicate stays =
+            rows != null && rows.needsRewrite(pass)
+                ? rows.survivors(made.rows(), 0)::contains
+                : offset -> true;
+        made.records.forEach(one -> isDeleted.put(one.key, one.isTombstone));
+        made.records.stream()
+            .filter(one -> stays.test(one.offset))
+            .forEach(one -> looksDeleted.put(one.key, one.isTombstone));
+
+        assertThat(looksDeleted.keySet())
+            .as("seed %d", seed)
+            .noneMatch(key -> isDeleted.get(key) && !looksDeleted.get(key));
+      }
+    }
+  }
+
+  private static List<Superseded> merge(
+      List<Made> segments, boolean keepsTombstones, Random random) {
+    List<KeyMerge.Input> inputs =
+        segments.stream()
+            .map(made -> new KeyMerge.Input(made.rows(), new Superseded(made.segment)))
+            .toList();
+    KeyMerge merge = new KeyMerge(inputs, keepsTombstones);
+    while (merge.step(1 + random.nextInt(5_000)) > 0) {
+      // until all rows are merged
+    }
+    return inputs.stream().map(KeyMerge.Input::superseded).toList();
   }
 
   @Test
