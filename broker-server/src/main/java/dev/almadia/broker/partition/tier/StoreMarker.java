@@ -28,7 +28,8 @@ public final class StoreMarker {
       return true;
     }
     boolean hasCopy = Bucket.has(store, keys.marker() + ObjectKeys.COPY);
-    if (hasCopy) {
+    // The first answer may have come from another store, and the copy may be damaged.
+    if (hasCopy && !Bucket.has(store, keys.marker())) {
       copy(store, keys.marker() + ObjectKeys.COPY, keys.marker());
     }
     return hasCopy;
@@ -43,7 +44,14 @@ public final class StoreMarker {
       if (!isFirstIntact) {
         copy(store, second, first);
       }
-    } else if (isFirstIntact || !Bucket.has(store, second)) {
+      return;
+    }
+    // Only a store that has the first copy can tell that the second one is missing.
+    boolean hasFirst = isFirstIntact || Bucket.has(store, first);
+    if (isFirstIntact || !Bucket.has(store, second)) {
+      if (!hasFirst) {
+        throw ObjectStoreException.unavailable("both copies of the marker are missing");
+      }
       copy(store, first, second);
     }
   }

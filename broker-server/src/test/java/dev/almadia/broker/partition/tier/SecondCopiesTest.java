@@ -3,7 +3,9 @@ package dev.almadia.broker.partition.tier;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.common.reflect.Reflection;
 import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.internal.v1.Catalog;
@@ -14,6 +16,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +79,38 @@ class SecondCopiesTest {
     StoreMarker.repair(store, KEYS);
     assertThat(List.of(KEYS.marker(), KEYS.marker() + ObjectKeys.COPY))
         .allSatisfy(key -> assertThat(folder.resolve(key)).hasContent("cluster"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ObjectKeys.COPY})
+  void aStoreThatComesBackDuringARequestKeepsItsIntactMarker(String copy) throws IOException {
+    Path intact = folder.resolve(KEYS.marker() + (copy.isEmpty() ? ObjectKeys.COPY : ""));
+    List<BiConsumer<ObjectStore, ObjectKeys>> requests =
+        List.of(StoreMarker::isIn, StoreMarker::repair);
+    for (BiConsumer<ObjectStore, ObjectKeys> request : requests) {
+      for (int calls = 0; calls < 6; calls++) {
+        Files.writeString(folder.resolve(KEYS.marker() + copy), "clusteR");
+        ObjectStore late = emptyFor(calls);
+
+        Throwable thrown = catchThrowable(() -> request.accept(late, KEYS));
+
+        assertThat(thrown == null || thrown instanceof ObjectStoreException).isTrue();
+        assertThat(intact).as("after %d calls", calls).hasContent("cluster");
+      }
+    }
+  }
+
+  /** The store, which finds nothing in its first calls. */
+  private ObjectStore emptyFor(int calls) {
+    AtomicInteger left = new AtomicInteger(calls);
+    return Reflection.newProxy(
+        ObjectStore.class,
+        (proxy, method, args) -> {
+          if (left.getAndDecrement() > 0) {
+            throw ObjectStoreException.notFound(args[0].toString());
+          }
+          return method.invoke(store, args);
+        });
   }
 
   @Test
