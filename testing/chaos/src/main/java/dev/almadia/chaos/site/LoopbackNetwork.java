@@ -31,7 +31,6 @@ final class LoopbackNetwork implements HostNetwork {
 
   @Override
   public void add(int broker) {
-    // All are held until all are known, so that they differ.
     try (ServerSocketChannel open = bind();
         ServerSocketChannel internal = bind();
         ServerSocketChannel http = bind();
