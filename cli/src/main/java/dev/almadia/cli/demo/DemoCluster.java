@@ -10,16 +10,12 @@ import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.client.ClientOptions;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
@@ -32,15 +28,6 @@ import org.jspecify.annotations.Nullable;
 public final class DemoCluster {
   public static final int BROKERS = 3;
 
-  private static final int PORT_FIRST = 9400;
-  private static final int PORT_END = 20_000;
-  private static final int PORT_STEP = 10;
-  private static final int PORTS_EACH = 3;
-  private static final int KAFKA_PORT_FIRST = 9092;
-
-  /** First ports of clusters in this process: one that begins has not opened its own yet. */
-  private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
-
   private final Path directory;
   private boolean isSecure;
   private boolean hasKafkaPorts;
@@ -51,10 +38,10 @@ public final class DemoCluster {
 
   public DemoCluster(Path directory) throws IOException {
     this.directory = directory;
-    List<Integer> chosen = choosePorts();
+    List<Integer> chosen = DemoPorts.choose(BROKERS);
     for (int id = 1; id <= BROKERS; id++) {
-      int first = (id - 1) * PORTS_EACH;
-      ports.put(id, List.copyOf(chosen.subList(first, first + PORTS_EACH)));
+      int first = (id - 1) * DemoPorts.PER_BROKER;
+      ports.put(id, List.copyOf(chosen.subList(first, first + DemoPorts.PER_BROKER)));
     }
   }
 
@@ -77,20 +64,13 @@ public final class DemoCluster {
 
   /** Gives the brokers Kafka's usual ports if all three are free. Call it before they start. */
   void useKafkaPortsIfFree() {
-    try {
-      for (int i = 0; i < BROKERS; i++) {
-        bind(KAFKA_PORT_FIRST + i).close();
-      }
-      hasKafkaPorts = GIVEN.add(KAFKA_PORT_FIRST);
-    } catch (IOException taken) {
-      hasKafkaPorts = false;
-    }
+    hasKafkaPorts = DemoPorts.claim(DemoPorts.KAFKA);
   }
 
   /** The address of a broker's Kafka port; empty if it has none. */
   Optional<String> kafkaEndpoint(int id) {
     return hasKafkaPorts
-        ? Optional.of("127.0.0.1:" + (KAFKA_PORT_FIRST + id - 1))
+        ? Optional.of("127.0.0.1:" + DemoPorts.KAFKA.get(id - 1))
         : Optional.empty();
   }
 
@@ -107,56 +87,6 @@ public final class DemoCluster {
   public ClientOptions clientOptions() {
     ClientOptions plain = ClientOptions.of(servers());
     return isSecure ? plain.withCerts(certs("admin")) : plain;
-  }
-
-  /**
-   * The usual ports if all are free, else the first that are, in steps of 100. Not any free ones:
-   * those that the system gives to outgoing connections could be taken while a broker is down.
-   */
-  private static List<Integer> choosePorts() throws IOException {
-    IOException taken = new IOException("no ports");
-    for (int first = PORT_FIRST; first < PORT_END; first += 100) {
-      if (GIVEN.add(first)) {
-        try {
-          return freePorts(first);
-        } catch (IOException e) {
-          GIVEN.remove(first);
-          taken = e;
-        }
-      }
-    }
-    throw taken;
-  }
-
-  private static List<Integer> freePorts(int first) throws IOException {
-    List<ServerSocket> held = new ArrayList<>();
-    List<Integer> ports = new ArrayList<>();
-    try {
-      for (int i = 0; i < BROKERS; i++) {
-        for (int k = 0; k < PORTS_EACH; k++) {
-          int port = first + i * PORT_STEP + k;
-          held.add(bind(port));
-          ports.add(port);
-        }
-      }
-      return ports;
-    } finally {
-      for (ServerSocket socket : held) {
-        socket.close();
-      }
-    }
-  }
-
-  private static ServerSocket bind(int port) throws IOException {
-    ServerSocket socket = new ServerSocket();
-    try {
-      socket.setReuseAddress(true);
-      socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-      return socket;
-    } catch (IOException e) {
-      socket.close();
-      throw e;
-    }
   }
 
   /** Starts a broker, or starts it again after a kill. */
