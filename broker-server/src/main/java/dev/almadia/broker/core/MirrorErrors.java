@@ -69,15 +69,16 @@ public final class MirrorErrors {
    * Refuses a write. It may be retried while a promotion runs, or while this broker's metadata
    * lags.
    */
-  public static BrokerError notWritable(String topic, MirrorOrigin origin, long nowMs) {
+  public static BrokerError notWritable(
+      String topic, MirrorOrigin origin, String action, long nowMs) {
     if (origin.getRevision() > 0
         && !origin.getPromoted()
         && nowMs >= origin.getPromotingUntilMs()) {
-      return mirrored(topic, origin, "take writes");
+      return mirrored(topic, origin, action);
     }
     return BrokerError.of(
             ErrorReason.ERROR_REASON_TOPIC_PROMOTING,
-            "Topic '" + topic + "' takes writes when its promotion has ended; try again",
+            "Topic '" + topic + "' can " + action + " when its promotion has ended; try again",
             "topic",
             topic)
         .retryAfter(Errors.RETRY_AFTER_MS);

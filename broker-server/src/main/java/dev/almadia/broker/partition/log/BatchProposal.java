@@ -121,7 +121,9 @@ final class BatchProposal implements PartitionProposal {
           || validator.isSkipped()
           || validator.decision().isRefused()) {
         admitted =
-            Decision.refuse(MirrorErrors.notWritable(part.topic().name(), origin, offered.nowMs()));
+            Decision.refuse(
+                MirrorErrors.notWritable(
+                    part.topic().name(), origin, "take writes", offered.nowMs()));
       }
       return null;
     }

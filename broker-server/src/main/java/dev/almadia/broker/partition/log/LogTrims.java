@@ -109,7 +109,7 @@ public final class LogTrims {
     return machine.mirror().state().getOn()
         ? Decision.refuse(
             MirrorErrors.notWritable(
-                topic, broker.image().originOf(raftGroupId), broker.wallMillis()))
+                topic, broker.image().originOf(raftGroupId), "be trimmed", broker.wallMillis()))
         : Decision.ok();
   }
 
