@@ -29,7 +29,7 @@ public final class BackupAge {
    */
   private record Seen(long nanos, long unseenMs) {}
 
-  /** By an end of the log, for the first of the records since the previous end. */
+  /** For each range of records, by its end offset: when its first record was seen. */
   private final NavigableMap<Long, Seen> seenByEnd = new TreeMap<>();
 
   private long observedNanos;

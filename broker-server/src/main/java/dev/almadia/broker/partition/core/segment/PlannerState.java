@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  * @param unmerged the last list of a tiered topic in which nothing was worth a merge
  * @param pauses until when each kind of job pauses after a failure, by the monotonic clock
  * @param passedEnd the end of the last pass that left out a lost segment, and so added no mark
- * @param queueEntries those that the last roll was to pass
+ * @param queueEntries the queue entries that the last planned roll should free
  */
 public record PlannerState(
     boolean hasFailed,

@@ -288,20 +288,20 @@ public final class SegmentPlanner {
 
   /**
    * No roll reaches the queue entries behind an open Kafka transaction. A busy partition always has
-   * one, so its rolls keep their aim until they have passed it.
+   * one, so later entries are not counted until the rolls have passed the earlier ones.
    */
   private static Plan roll(
       Log log, long endOffsetMax, long oldMs, boolean indexesKeys, PlannerState state) {
-    boolean keepsAim =
+    boolean isHeldUp =
         log.stableEnd() < log.highWatermark()
             && log.unrolledOffset() < state.queueEntries().endOffset();
-    Job.QueueEntries aim =
-        keepsAim
+    Job.QueueEntries entries =
+        isHeldUp
             ? state.queueEntries()
             : new Job.QueueEntries(log.highWatermark(), log.queueBytes());
     return new Plan(
-        new Job.Roll(endOffsetMax, oldMs, indexesKeys, aim),
-        state.with(next -> next.queueEntries = aim));
+        new Job.Roll(endOffsetMax, oldMs, indexesKeys, entries),
+        state.with(next -> next.queueEntries = entries));
   }
 
   private static boolean isTiered(SegmentFacts facts) {
