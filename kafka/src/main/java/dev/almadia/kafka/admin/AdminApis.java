@@ -106,7 +106,11 @@ public final class AdminApis {
             PERMISSION_CLUSTER_DESCRIBE),
         Api.of(CreateTopicsRequestData.class, topics::create, PERMISSION_TOPIC_MANAGE),
         Api.of(CreatePartitionsRequestData.class, topics::grow, PERMISSION_TOPIC_MANAGE),
-        Api.of(DeleteTopicsRequestData.class, topics::delete, PERMISSION_TOPIC_MANAGE),
+        Api.of(
+            DeleteTopicsRequestData.class,
+            topics::delete,
+            PERMISSION_TOPIC_MANAGE,
+            PERMISSION_TOPIC_DESCRIBE),
         Api.of(
             DescribeConfigsRequestData.class,
             editor::describe,

@@ -403,13 +403,15 @@ final class TopicHandlers {
       request.setTopic(name);
     } else if (topic == null) {
       throw Errors.UNKNOWN_TOPIC_ID.exception();
-    } else if (!context.shows(Permission.PERMISSION_TOPIC_DESCRIBE, topic.name())) {
-      throw Errors.TOPIC_AUTHORIZATION_FAILED.exception();
     } else {
       // The etag protects a newer topic of the same name.
       request.setTopic(topic.name()).setEtag(Topics.etag(topic));
     }
     AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_MANAGE, request.getTopic());
+    if (name != null) {
+      // As in Kafka, a deny of Describe stops a deletion by name, but not one by id.
+      AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_DESCRIBE, name);
+    }
     if (!TopicNames.isValid(request.getTopic())) {
       throw Errors.UNKNOWN_TOPIC_OR_PARTITION.exception();
     }

@@ -89,6 +89,7 @@ public final class GroupApis {
         Api.of(
                 ShareGroupHeartbeatRequestData.class,
                 shares::heartbeat,
+                PERMISSION_TOPIC_DESCRIBE,
                 Permission.PERMISSION_TOPIC_WRITE,
                 PERMISSION_GROUP_USE,
                 PERMISSION_TOPIC_READ)

@@ -190,7 +190,9 @@ final class ShareGroups {
           (target.isEmpty() || hasTopic(name, topic))
               && context.shows(Action.ofAcl(ResourceKind.TOPIC, AclOp.DESCRIBE), topic);
       require(
-          isDescribed || context.allows(PERMISSION_TOPIC_READ, topic),
+          isDescribed
+              || (context.allows(PERMISSION_TOPIC_READ, topic)
+                  && context.allows(PERMISSION_TOPIC_DESCRIBE, topic)),
           Errors.TOPIC_AUTHORIZATION_FAILED);
     }
     List<TopicImage> topics = existing(member.topics());

@@ -54,6 +54,7 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -150,9 +151,6 @@ class AclDemandsTest {
                 .setName("orders")
                 .setCount(2)
                 .setAssignments(null));
-    var delete =
-        new DeleteTopicsRequestData()
-            .setTopics(List.of(new DeleteTopicsRequestData.DeleteTopicState().setName("absent")));
     var producers = new DescribeProducersRequestData();
     producers
         .topics()
@@ -175,7 +173,7 @@ class AclDemandsTest {
         List.of(
             new Row("TOPIC CREATE", create, response -> response.contains("errorCode=0")),
             new Row("TOPIC ALTER", grow),
-            new Row("TOPIC DELETE", delete),
+            new Row("TOPIC DELETE", deleteAbsent()),
             new Row("TOPIC READ", producers),
             new Row("TOPIC DESCRIBE_CONFIGS", describe(ConfigResource.Type.TOPIC, "orders")),
             new Row("TOPIC ALTER_CONFIGS", alter(ConfigResource.Type.TOPIC, "orders")),
@@ -254,6 +252,11 @@ class AclDemandsTest {
             new AlterClientQuotasRequestData().setEntries(List.of(quota))));
   }
 
+  private static ApiMessage deleteAbsent() {
+    return new DeleteTopicsRequestData()
+        .setTopics(List.of(new DeleteTopicsRequestData.DeleteTopicState().setName("absent")));
+  }
+
   private static ApiMessage describe(ConfigResource.Type type, String name) {
     return new DescribeConfigsRequestData()
         .setResources(
@@ -297,6 +300,22 @@ class AclDemandsTest {
   }
 
   @Test
+  void aDenyOfDescribeStopsADeletionByNameAndASubscription() throws IOException {
+    var subscribe =
+        new ShareGroupHeartbeatRequestData()
+            .setGroupId("mail")
+            .setMemberId("m")
+            .setSubscribedTopicNames(List.of("orders"));
+    try (RawClient denied = user(true, true, List.of("TOPIC DESCRIBE"))) {
+      assertThat(denied.call(deleteAbsent()).toString()).contains("errorCode=29");
+      // The group's coordinator may still be starting.
+      Awaitility.await()
+          .untilAsserted(
+              () -> assertThat(denied.call(subscribe).toString()).contains("errorCode=29"));
+    }
+  }
+
+  @Test
   void readingAndWritingEverythingAllowsNoOtherOperation() throws IOException {
     try (RawClient client =
         user(
@@ -325,10 +344,7 @@ class AclDemandsTest {
         Map.of(
             "IDEMPOTENT_WRITE", new InitProducerIdRequestData().setTransactionalId(null),
             "CLUSTER_ACTION", added,
-            "ALL",
-                new DeleteTopicsRequestData()
-                    .setTopics(
-                        List.of(new DeleteTopicsRequestData.DeleteTopicState().setName("absent"))));
+            "ALL", deleteAbsent());
 
     try (RawClient other = user(false, false, List.of("CLUSTER ALTER"))) {
       for (var one : requests.entrySet()) {

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
@@ -58,6 +59,33 @@ final class AclSequences {
   private static final Set<ApiKeys> LISTS =
       EnumSet.of(ApiKeys.LIST_GROUPS, ApiKeys.LIST_TRANSACTIONS, ApiKeys.DESCRIBE_LOG_DIRS);
 
+  private static final Map<ResourceType, List<AclOperation>> OPERATIONS =
+      new TreeMap<>(
+          Map.of(
+              TOPIC,
+                  List.of(
+                      ALL,
+                      READ,
+                      WRITE,
+                      CREATE,
+                      DELETE,
+                      ALTER,
+                      DESCRIBE,
+                      DESCRIBE_CONFIGS,
+                      ALTER_CONFIGS),
+              GROUP, List.of(ALL, READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS),
+              TRANSACTIONAL_ID, List.of(ALL, WRITE, DESCRIBE),
+              CLUSTER,
+                  List.of(
+                      ALL,
+                      CREATE,
+                      ALTER,
+                      DESCRIBE,
+                      CLUSTER_ACTION,
+                      DESCRIBE_CONFIGS,
+                      ALTER_CONFIGS,
+                      IDEMPOTENT_WRITE)));
+
   private final Round round;
   private final String user;
   private final String name;
@@ -71,18 +99,38 @@ final class AclSequences {
   static List<Sequence> all(Set<ApiKeys> announced) {
     ApiKeys[] apis = announced.stream().filter(api -> !LOGIN.contains(api)).toArray(ApiKeys[]::new);
     // Without a Kafka to compare with, one round shows that each API answers.
-    ApiKeys[] inEachVersion = Integer.getInteger("twin.secured") == null ? new ApiKeys[0] : apis;
-    return List.of(
-        Sequence.of(
-            "acls",
-            round -> new AclSequences(round).manage(),
-            ApiKeys.CREATE_ACLS,
-            ApiKeys.DESCRIBE_ACLS,
-            ApiKeys.DELETE_ACLS),
-        Sequence.of(
-            "acls-none", round -> new AclSequences(round).callAll(apis, false), inEachVersion),
-        Sequence.of(
-            "acls-few", round -> new AclSequences(round).callAll(apis, true), inEachVersion));
+    boolean hasKafka = Integer.getInteger("twin.secured") != null;
+    ApiKeys[] inEachVersion = hasKafka ? apis : new ApiKeys[0];
+    List<Sequence> all =
+        new ArrayList<>(
+            List.of(
+                Sequence.of(
+                    "acls",
+                    round -> new AclSequences(round).manage(),
+                    ApiKeys.CREATE_ACLS,
+                    ApiKeys.DESCRIBE_ACLS,
+                    ApiKeys.DELETE_ACLS),
+                Sequence.of("acls-none", callingAll(apis, own -> List.of()), inEachVersion),
+                Sequence.of("acls-few", callingAll(apis, AclSequences::drawSome), inEachVersion)));
+    if (hasKafka) {
+      OPERATIONS.forEach(
+          (type, operations) ->
+              operations.forEach(
+                  denied ->
+                      all.add(
+                          Sequence.of(
+                              "acls-but-" + type + "-" + denied,
+                              callingAll(apis, own -> own.allBut(type, denied))))));
+    }
+    return all;
+  }
+
+  private static Sequence.Script callingAll(
+      ApiKeys[] apis, Function<AclSequences, List<AclCreation>> acls) {
+    return round -> {
+      var own = new AclSequences(round);
+      own.callAll(apis, acls.apply(own));
+    };
   }
 
   private void manage() {
@@ -202,13 +250,14 @@ final class AclSequences {
   }
 
   /** Without ACLs the whole answers are compared. With some, only what they decide. */
-  private void callAll(ApiKeys[] apis, boolean hasAcls) throws Exception {
+  private void callAll(ApiKeys[] apis, List<AclCreation> granted) throws Exception {
+    boolean hasAcls = !granted.isEmpty();
     var samples = new SampleRequests(round.topic("a", 1), name, name, round.name("other"));
     for (ApiKeys api : List.of(ApiKeys.OFFSET_COMMIT, ApiKeys.INIT_PRODUCER_ID)) {
       round.awaitCoordinator(api == ApiKeys.OFFSET_COMMIT ? 0 : 1);
       round.quiet(samples.of(api, api.latestVersion(false)));
     }
-    String acls = hasAcls ? grantSome() : "";
+    String acls = hasAcls ? grant(granted) : "";
     String scram = "SCRAM-SHA-256";
     SecuritySequences.createUser(round, user, scram);
     var login = new ScramClient(scram, user, SecuredSide.PASSWORD, "");
@@ -235,50 +284,34 @@ final class AclSequences {
     }
   }
 
-  /** Returns a description of the ACLs. */
-  private String grantSome() {
+  private AclCreation onSamples(ResourceType type, AclOperation operation) {
+    return acl(type, type == CLUSTER ? CLUSTER_NAME : name, operation)
+        .setResourcePatternType(type == GROUP ? PREFIXED : LITERAL);
+  }
+
+  /** Rights on the cluster would hide a deny on a name. */
+  private List<AclCreation> allBut(ResourceType type, AclOperation denied) {
+    List<AclCreation> acls = new ArrayList<>();
+    EnumSet.of(TOPIC, GROUP, TRANSACTIONAL_ID, type)
+        .forEach(each -> acls.add(onSamples(each, ALL)));
+    acls.add(onSamples(type, denied).setPermissionType(DENY));
+    return acls;
+  }
+
+  private List<AclCreation> drawSome() {
     List<AclCreation> acls = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
-      acls.add(
-          acl(
-              TOPIC,
-              name,
-              round.oneOf(
-                  ALL,
-                  READ,
-                  WRITE,
-                  CREATE,
-                  DELETE,
-                  ALTER,
-                  DESCRIBE,
-                  DESCRIBE_CONFIGS,
-                  ALTER_CONFIGS)));
-      acls.add(
-          acl(
-              GROUP,
-              name,
-              round.oneOf(ALL, READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS)));
-      acls.add(acl(TRANSACTIONAL_ID, name, round.oneOf(ALL, WRITE, DESCRIBE)));
-      acls.add(
-          acl(
-              CLUSTER,
-              CLUSTER_NAME,
-              round.oneOf(
-                  ALL,
-                  CREATE,
-                  ALTER,
-                  DESCRIBE,
-                  CLUSTER_ACTION,
-                  DESCRIBE_CONFIGS,
-                  ALTER_CONFIGS,
-                  IDEMPOTENT_WRITE)));
+      OPERATIONS.forEach(
+          (type, all) -> acls.add(onSamples(type, all.get(round.random().nextInt(all.size())))));
     }
-    acls.stream()
-        .filter(acl -> acl.resourceType() == GROUP.code())
-        .forEach(acl -> acl.setResourcePatternType(PREFIXED));
     Collections.shuffle(acls, round.random());
     List<AclCreation> some = acls.subList(0, round.oneOf(2, 4, 6, 8));
     some.get(0).setPermissionType(round.oneOf(DENY, AclPermissionType.ALLOW.code()));
+    return some;
+  }
+
+  /** Returns a description of the ACLs. */
+  private String grant(List<AclCreation> some) {
     round.call("grant", new CreateAclsRequestData().setCreations(some));
     return some.stream()
         .map(
