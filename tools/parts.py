@@ -96,7 +96,7 @@ def stop(process: "subprocess.Popen[bytes]") -> None:
 
 def keep_logs(data: pathlib.Path, logs: pathlib.Path) -> None:
     # RocksDB names its write-ahead logs by number.
-    for file in [*data.rglob("[!0-9]*.log"), *data.rglob("*.err"), *data.rglob("*.jsonl")]:
+    for file in [*data.rglob("[!0-9]*.log"), *data.rglob("*.err"), *data.rglob("*.out"), *data.rglob("*.jsonl")]:
         kept = logs / file.relative_to(data)
         kept.parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(file, kept)
