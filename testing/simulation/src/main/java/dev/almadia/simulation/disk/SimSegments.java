@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,6 +43,7 @@ public final class SimSegments implements SegmentFiles {
   private final SortedMap<Name, byte[]> files = new TreeMap<>(ORDER);
   private final SortedMap<Name, byte[]> deleted = new TreeMap<>(ORDER);
   private final List<Watcher> watchers = new ArrayList<>();
+  private final Map<Long, Runnable> atNextFile = new TreeMap<>();
   private long bytes;
   private int refusalsLeft;
 
@@ -52,6 +54,11 @@ public final class SimSegments implements SegmentFiles {
 
   public void watch(Watcher watcher) {
     watchers.add(watcher);
+  }
+
+  /** Runs an action once, when the broker begins its next file for a Raft group. */
+  public void atNextFile(long groupId, Runnable action) {
+    atNextFile.put(groupId, action);
   }
 
   @Override
@@ -72,6 +79,7 @@ public final class SimSegments implements SegmentFiles {
       refusalsLeft--;
       throw new StoreException(StoreException.Reason.IO, "the device has refused a new file");
     }
+    Optional.ofNullable(atNextFile.remove(groupId)).ifPresent(Runnable::run);
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     return new Output() {
       @Override

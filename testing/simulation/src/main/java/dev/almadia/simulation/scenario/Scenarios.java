@@ -301,8 +301,9 @@ public final class Scenarios {
               .withVariants(Scenarios::shortAndHealed),
           Scenario.of(
                   "races",
-                  "faults are timed to hit a vote, an unsynced tail, a long poll or a retried call",
+                  "faults are timed to hit a vote, an unsynced tail, a long poll, a retry or a roll",
                   kinds("crash"))
+              .withRolls(0.5)
               .withWorkload(RaceWorkload::start)
               .withVariants(Scenarios::shortAndHealed),
           Scenario.of(

@@ -4,6 +4,7 @@ package dev.almadia.simulation.workload.race;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.raft.shard.GroupView;
 import dev.almadia.simulation.cluster.Convergence;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
@@ -25,6 +26,7 @@ import dev.almadia.v1.TopicServiceGrpc;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +78,9 @@ public final class RaceWorkload implements Workload {
       commitBeforeWait("long-poll");
       failReadOfBacklog("backlog");
       recreateBetweenRetries("recreated");
+      if (cluster.world().options().rolls()) {
+        trimDuringRoll("overtaken");
+      }
     } catch (Calls.Violated e) {
       cluster.world().trace().note(0, "the races end early", "");
     }
@@ -198,6 +203,30 @@ public final class RaceWorkload implements Workload {
         "G2",
         "a subscription stays with its topic",
         caller.where("Subscribe", proxy) + " read from the new topic");
+  }
+
+  /**
+   * A trim takes all records while they are rolled. No later change of the list removes the file.
+   */
+  private void trimDuringRoll(String topic) {
+    int leader = createOnOneBroker(topic);
+    long raftGroupId = raftGroupOf(topic);
+    var node = running(leader).node();
+    Supplier<GroupView> view = () -> Objects.requireNonNull(node.view(raftGroupId));
+    cluster
+        .broker(leader)
+        .disk()
+        .segments()
+        .atNextFile(
+            raftGroupId, () -> node.advanceLogStart(raftGroupId, view.get().appliedIndex()));
+    for (long left = cluster.world().options().segments().bytes();
+        left > 0;
+        left -= LARGE_RECORD_BYTES) {
+      calls.write(record(topic, LARGE_RECORD_BYTES));
+    }
+    calls.await("a full segment is rolled", () -> view.get().logStartOffset() > 0);
+    cluster.runFor(STEP_MILLIS);
+    awaitRest("an overtaken roll leaves no file");
   }
 
   /** Returns the broker, once all brokers know the topic. */
