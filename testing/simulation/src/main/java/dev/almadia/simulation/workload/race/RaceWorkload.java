@@ -4,7 +4,6 @@ package dev.almadia.simulation.workload.race;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.server.RunningBroker;
-import dev.almadia.raft.shard.GroupView;
 import dev.almadia.simulation.cluster.Convergence;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
@@ -26,7 +25,7 @@ import dev.almadia.v1.TopicServiceGrpc;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -212,19 +211,20 @@ public final class RaceWorkload implements Workload {
     int leader = createOnOneBroker(topic);
     long raftGroupId = raftGroupOf(topic);
     var node = running(leader).node();
-    Supplier<GroupView> view = () -> Objects.requireNonNull(node.view(raftGroupId));
-    cluster
-        .broker(leader)
-        .disk()
-        .segments()
-        .atNextFile(
-            raftGroupId, () -> node.advanceLogStart(raftGroupId, view.get().appliedIndex()));
+    AtomicBoolean hasBegun = new AtomicBoolean();
+    Runnable trim =
+        () -> {
+          hasBegun.set(true);
+          node.advanceLogStart(
+              raftGroupId, Objects.requireNonNull(node.view(raftGroupId)).appliedIndex());
+        };
+    cluster.broker(leader).disk().segments().atNextFile(raftGroupId, trim);
     for (long left = cluster.world().options().segments().bytes();
         left > 0;
         left -= LARGE_RECORD_BYTES) {
       calls.write(record(topic, LARGE_RECORD_BYTES));
     }
-    calls.await("a full segment is rolled", () -> view.get().logStartOffset() > 0);
+    calls.await("a full segment is rolled", hasBegun::get);
     cluster.runFor(STEP_MILLIS);
     awaitRest("an overtaken roll leaves no file");
   }
