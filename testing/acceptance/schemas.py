@@ -12,7 +12,7 @@ from typing import Any
 from cluster import ALMADIA, Cluster, demand, wait_until
 from kafka_cluster import KafkaCluster, Program, call_json, demand_same, wait_for
 from schema_clients import AvroCopy, Client, install
-from tiering import await_uploaded, check_logs, cluster_id, lose_all_disks
+from tiering import await_backup, check_logs, cluster_id, lose_all_disks
 
 # KafkaJS writes Protobuf without the message's index. Only itself and the broker read that, and `content` refuses it.
 WITHOUT_INDEXES = "kafkajs-protobuf"
@@ -140,7 +140,7 @@ def restore(cluster: KafkaCluster, store: str, records: list[tuple[str, ...]]) -
 
     before, first = contents(cluster), cluster_id(cluster)
     for topic in {record[0] for record in records} | {AvroCopy.TOPIC}:
-        await_uploaded(cluster, topic)
+        await_backup(cluster, topic)
     newest = max(before, key=lambda version: version["id"])["subject"].removesuffix("-value")
     wait_until(lambda: has_all(newest), "the store has the newest schema", 180)
     lose_all_disks(cluster)

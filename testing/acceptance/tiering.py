@@ -56,6 +56,12 @@ def await_uploaded(cluster: Cluster, topic: str) -> None:
     wait_until(is_done, f"{topic} is uploaded", 180)
 
 
+def await_backup(cluster: Cluster, topic: str) -> None:
+    """Waits until a restore would have all records. The manifest can follow an upload by a minute."""
+    await_uploaded(cluster, topic)
+    wait_until(lambda: not any(int(one.get("backupAgeMs", 0)) for one in partitions(cluster, topic)), f"{topic} is backed up", 180)
+
+
 def read(cluster: Cluster, topic: str) -> list[str]:
     return sorted(cluster.cli("consume", topic, *WHOLE).stdout.splitlines())
 
@@ -270,6 +276,7 @@ def tiering_speed(cluster: Cluster, args: argparse.Namespace) -> str:
     began = time.monotonic()
     cluster.cli("partitions", "move", "long/0", "--to", f"{has[0]},{min(set(cluster.ids) - set(has))}", "--wait")
     move_seconds = time.monotonic() - began
+    await_backup(cluster, "wide")
     first, ends = cluster_id(cluster), [one["highWatermark"] for one in partitions(cluster, "wide")]
     lose_all_disks(cluster)
     start(cluster, store.settings(relay.url))
