@@ -25,8 +25,8 @@ final class StepDownCheck {
 
   private final SimCluster cluster;
 
-  /** Since when it is so, by broker and group. */
-  private final Map<Long, Long> leftSince = new TreeMap<>();
+  /** Since when each look has found it so, by broker and group. */
+  private Map<Long, Long> leftSince = new TreeMap<>();
 
   StepDownCheck(SimCluster cluster) {
     this.cluster = cluster;
@@ -34,13 +34,18 @@ final class StepDownCheck {
 
   void watch() {
     long now = cluster.loop().nowNanos();
+    Map<Long, Long> before = leftSince;
+    leftSince = new TreeMap<>();
     for (SimBroker broker : cluster.brokers()) {
       RunningBroker running = broker.running();
       for (GroupView view : running == null ? List.<GroupView>of() : running.node().views()) {
         long key = view.groupId() << 8 | broker.id();
         if (!broker.isRunning() || !isLeft(broker, view)) {
-          leftSince.remove(key);
-        } else if (now - leftSince.computeIfAbsent(key, unused -> now) > LEFT_NANOS_MAX) {
+          continue;
+        }
+        long since = before.getOrDefault(key, now);
+        leftSince.put(key, since);
+        if (now - since > LEFT_NANOS_MAX) {
           cluster
               .world()
               .violations()

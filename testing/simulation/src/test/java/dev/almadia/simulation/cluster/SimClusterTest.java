@@ -7,6 +7,8 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.simulation.run.RunSpec;
+import dev.almadia.simulation.run.Simulator;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.Topic;
@@ -113,6 +115,13 @@ class SimClusterTest {
     cluster.brokers().forEach(SimBroker::start);
     rests(cluster);
     assertThat(cluster.image().topics()).containsKey("orders");
+  }
+
+  @Test
+  void theTimeThatAFollowerWasDownIsNoWaitForItsLeader() {
+    RunSpec killedTwice = RunSpec.of(429_373_282_430L).withScenario("successors");
+
+    assertThat(new Simulator().run(killedTwice, null).violation()).isNull();
   }
 
   @Test
