@@ -28,7 +28,7 @@ final class BrokerCommandLine {
             "-XX:+ExitOnOutOfMemoryError"));
     command.addAll(MEMORY);
     if (Runtime.getRuntime().availableProcessors() <= PROCESSORS_FEW) {
-      command.add("-XX:TieredStopAtLevel=1");
+      command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m"));
     }
     command.addAll(
         List.of("-cp", System.getProperty("java.class.path"), Main.class.getName(), "server"));
