@@ -125,9 +125,10 @@ public final class Search {
           result.violation() != null
               || (one.seed() - spec.seeds().first()) % SearchSpec.REPEAT_EACH == 0;
       restartClock(worker);
-      if (isRepeated && !isSame(result, runner.run(one, null))) {
+      RunResult repeat = isRepeated ? runner.run(one, null) : result;
+      if (!isSame(result, repeat)) {
         restartClock(worker);
-        fail(Failure.Kind.NOT_DETERMINISTIC, one, result, TraceComparison.of(runner, one));
+        fail(Failure.Kind.NOT_DETERMINISTIC, one, result, difference(one, result, repeat));
       } else if (result.violation() != null) {
         fail(Failure.Kind.VIOLATION, one, result, List.of());
       }
@@ -136,6 +137,19 @@ public final class Search {
       // Of any kind: a seed that brings the simulator down must be named, not lost with its thread.
       fail(Failure.Kind.DEFECT, one, result, lines(e));
     }
+  }
+
+  /** Further runs may not differ, so a violation of the first two can be the only hint. */
+  private List<String> difference(RunSpec one, RunResult first, RunResult second) {
+    List<String> lines = new ArrayList<>();
+    for (RunResult result : List.of(first, second)) {
+      Violation violation = result.violation();
+      if (violation != null) {
+        lines.add("one run broke the rule '" + violation.rule() + "': " + violation.text());
+      }
+    }
+    lines.addAll(TraceComparison.of(runner, one));
+    return lines;
   }
 
   /** Each run has its own limit, also the second one of a seed. */

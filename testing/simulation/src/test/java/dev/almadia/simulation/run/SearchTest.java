@@ -134,6 +134,20 @@ class SearchTest {
   }
 
   @Test
+  void showsAViolationThatDoesNotRepeat() throws Exception {
+    AtomicLong calls = new AtomicLong();
+    SeedRunner failsOnce =
+        (spec, reader) -> new ToyRunner(calls.incrementAndGet() == 1).run(spec, reader);
+
+    Failure failure = search(failsOnce, seeds(7, 7)).failures().get(0);
+
+    assertThat(FailureReport.brief(failure))
+        .contains(
+            "Seed 7 is not deterministic: two runs of it differ",
+            "  one run broke the rule 'one leader per term': b1 and b3 both lead group 4 in term 9");
+  }
+
+  @Test
   void saysWhichOfTwoTracesEndsFirst() {
     AtomicLong calls = new AtomicLong();
     SeedRunner longer =
