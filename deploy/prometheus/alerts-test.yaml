@@ -557,6 +557,22 @@ tests:
               runbook: docs/alerts.md#segment_lost
       - {alertname: AlmadiaSegmentLost, eval_time: 4m}
 
+  - name: compaction is due for seventy minutes, then runs
+    interval: 1m
+    input_series:
+      - {series: 'almadia_compaction_late_seconds{instance="1"}', values: 0+60x70 0}
+    alert_rule_test:
+      - {alertname: AlmadiaCompactionLate, eval_time: 65m}
+      - alertname: AlmadiaCompactionLate
+        eval_time: 67m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1"}
+            exp_annotations:
+              summary: "A partition on 1 has waited for compaction for over an hour"
+              explain: COMPACTION_LATE
+              runbook: docs/alerts.md#compaction_late
+      - {alertname: AlmadiaCompactionLate, eval_time: 71m}
+
   - name: one broker misses an object
     interval: 1m
     input_series:

@@ -317,6 +317,15 @@ groups:
           explain: SEGMENT_LOST
           runbook: docs/alerts.md#segment_lost
 
+      - alert: AlmadiaCompactionLate
+        expr: almadia_compaction_late_seconds > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A partition on {{ $labels.instance }} has waited for compaction for over an hour"
+          explain: COMPACTION_LATE
+          runbook: docs/alerts.md#compaction_late
+
       - alert: AlmadiaObjectStoreFailing
         expr: increase(almadia_object_failures_total[5m]) > 0
         for: 10m
