@@ -52,6 +52,8 @@ import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
@@ -312,6 +314,23 @@ class AclDemandsTest {
       Awaitility.await()
           .untilAsserted(
               () -> assertThat(denied.call(subscribe).toString()).contains("errorCode=29"));
+    }
+  }
+
+  @Test
+  void aDenyOfDescribeDoesNotStopADeletionById() throws IOException {
+    cluster.brokers().createTopic("retired", 1);
+    var named = new MetadataRequestData.MetadataRequestTopic().setName("retired");
+    try (RawClient reader = user(false, false, List.of("TOPIC DESCRIBE"));
+        RawClient denied = user(true, true, List.of("TOPIC DESCRIBE"))) {
+      MetadataResponseData metadata =
+          reader.call(new MetadataRequestData().setTopics(List.of(named)));
+      var byId =
+          new DeleteTopicsRequestData.DeleteTopicState()
+              .setTopicId(metadata.topics().find("retired").topicId());
+
+      assertThat(denied.call(new DeleteTopicsRequestData().setTopics(List.of(byId))).toString())
+          .contains("errorCode=0");
     }
   }
 
