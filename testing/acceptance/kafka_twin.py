@@ -61,11 +61,11 @@ def fixed_requests(cluster: KafkaCluster) -> str:
     return expected.summary(kafkas)
 
 
-def sequences(cluster: KafkaCluster) -> str:
-    """`SequencesTest` starts its own brokers. Each run takes other seeds, and a failure names them."""
+def sequences(cluster: KafkaCluster, seed: int) -> str:
+    """`SequencesTest` starts its own brokers. A failure names its seeds."""
     plain = start_kafka(cluster, *FOR_SEQUENCES)
     secured = start_kafka(cluster, *FOR_SEQUENCES, *SECURED, name="secured", protocol="SASL_PLAINTEXT")
-    seeds = f"-Dtwin.seed={random.randrange(1_000_000)}", f"-Dtwin.seeds={SEEDS}"
+    seeds = f"-Dtwin.seed={seed}", f"-Dtwin.seeds={SEEDS}"
     maven = cluster.spawn("sequences", [
         tool("mvn", "Debian: apt install maven"), "-B", "-q", "-Dfast", "-pl", "kafka", "-am", "test", "-Dtest=SequencesTest",
         "-Dsurefire.failIfNoSpecifiedTests=false",
@@ -76,12 +76,13 @@ def sequences(cluster: KafkaCluster) -> str:
     return str(counts[0])
 
 
-def twin(place: KafkaCluster, _: argparse.Namespace) -> str:
+def twin(place: KafkaCluster, args: argparse.Namespace) -> str:
+    seed = random.Random(args.seed).randrange(1_000_000)
     results = []
-    for step in fixed_requests, sequences:
-        cluster = KafkaCluster(place.directory / step.__name__, 1)
+    for name in "fixed_requests", "sequences":
+        cluster = KafkaCluster(place.directory / name, 1)
         try:
-            results.append(step(cluster))
+            results.append(sequences(cluster, seed) if name == "sequences" else fixed_requests(cluster))
         finally:
             cluster.stop()
     return "; ".join(results)

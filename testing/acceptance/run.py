@@ -384,7 +384,7 @@ def main():
     parser.add_argument("--gib", type=float, default=1)
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
     parser.add_argument("--write-rate", type=int, default=5_000, help="records/s of the idempotent producers together")
-    parser.add_argument("--seed", type=int, help="of the faults in idempotent")
+    parser.add_argument("--seed", type=int, help="of the scenarios that draw faults or requests; default: a fresh one")
     parser.add_argument("--rounds", type=int, help="of flood and schemas, and of the Kafka part java")
     parser.add_argument("--minutes", type=float, default=10, help="of full speed in retention, of load in groups")
     parser.add_argument("--limit", default="1GiB", help="retention.bytes of the topic in retention")
