@@ -11,7 +11,7 @@ import java.util.List;
 
 /**
  * Chooses the ports of a demo. A broker's ports look free while it is down or starts. So a demo
- * claims them: its process keeps the UDP port with the number of the first one until it ends.
+ * claims them with a lock that ends with its process: it binds its first port for UDP too.
  */
 final class DemoPorts {
   static final int PER_BROKER = 3;
@@ -26,8 +26,8 @@ final class DemoPorts {
   private DemoPorts() {}
 
   /**
-   * The usual ports if all are free, else the next that are. Not any free ones: those that the
-   * system gives to outgoing connections could be taken while a broker is down.
+   * Returns the first free set of ports. They lie below the ephemeral ports, which an outgoing
+   * connection could take while a broker is down.
    */
   static List<Integer> choose(int brokers) throws IOException {
     for (int first = FIRST; first < END; first += DEMO_STEP) {

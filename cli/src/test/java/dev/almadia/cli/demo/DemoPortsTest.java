@@ -16,7 +16,7 @@ class DemoPortsTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
   @Test
-  void otherProcessesSeeTheClaimBeforeABrokerRuns() throws IOException {
+  void portsAreClaimedBeforeABrokerRuns() throws IOException {
     List<Integer> ports = DemoPorts.choose(3);
 
     assertThatThrownBy(() -> new DatagramSocket(ports.get(0), LOOPBACK).close())
