@@ -126,8 +126,11 @@ final class JsonGuard {
           throw new Mismatch("the number is out of the range of double");
         }
       }
-      case FIELD_MASK ->
-          budget.addValues(1 + (int) text(node).chars().filter(c -> c == ',').count());
+      case FIELD_MASK -> {
+        String mask = text(node);
+        budget.addValues(1 + (int) mask.chars().filter(c -> c == ',').count());
+        FieldMasks.checkJson(mask);
+      }
       case DURATION -> leaf(new Leaf(type, type.fields[0], node));
       case TIMESTAMP -> {
         try {
@@ -227,7 +230,14 @@ final class JsonGuard {
     }
     if (field.type != FieldDescriptorProto.Type.TYPE_STRING) {
       leaf(new Leaf(type, field, node));
-    } else if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
+    } else {
+      checkUnicode(text);
+    }
+  }
+
+  /** The library would store a question mark instead. */
+  private static void checkUnicode(String text) throws Mismatch {
+    if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
       throw new Mismatch("the string has half of a surrogate pair");
     }
   }
@@ -269,6 +279,7 @@ final class JsonGuard {
 
   private static String text(Node node) throws Mismatch {
     require(node.token() == JsonToken.VALUE_STRING, "", "string");
+    checkUnicode(node.text());
     return node.text();
   }
 

@@ -81,6 +81,11 @@ final class RecordReader {
         && !Durations.isValid((long) get(message, 1), (int) get(message, 2))) {
       throw new Mismatch("the Duration exceeds 10,000 years, or its nanos do not fit its seconds");
     }
+    if (kind == WellKnown.FIELD_MASK) {
+      for (Object path : (List<?>) get(message, 1)) {
+        FieldMasks.checkStored((String) path);
+      }
+    }
     Message.Builder changed = null;
     for (Map.Entry<FieldDescriptor, Object> entry : message.getAllFields().entrySet()) {
       FieldDescriptor field = entry.getKey();

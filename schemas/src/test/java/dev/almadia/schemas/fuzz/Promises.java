@@ -90,7 +90,7 @@ final class Promises {
           !passes
               || schema.text().contains("google.protobuf.Any")
               || String.valueOf(e.getMessage())
-                  .matches(".*(the Timestamp|the Duration|protobuf.Value) .*"),
+                  .matches(".*(the Timestamp|the Duration|the FieldMask|protobuf.Value) .*"),
           "a record that passes decodes: " + e.getMessage());
       return;
     }

@@ -104,6 +104,8 @@ class ProtobufRecordTest {
           {"any":{"@type":"x/google.protobuf.Int32Value","value":0}} |
           {"any":{"@type":"x/google.protobuf.Any","value":{"@type":"x/p.A"}}} |
           {"any":{},"value":null,"mask":"a.itemName,id"}      |
+          {"mask":"item_name,*"}                              | {"mask":"itemName,*"}
+          {"mask":""}                                         |
           {"value":{"b":[1.5,null,true,"",{}],"a":[]}}        |
           {"small":"-Infinity","[p.extra]":true}              |
           {"itemName":"<a=b&c> \\\\u003c"}                     |
@@ -139,6 +141,10 @@ class ProtobufRecordTest {
           {"color":"BLUE"}                     | /color: Invalid enum value
           {"parts":[{"id":1},{"raw":"*"}]}     | /parts/1/raw:
           {"wait":"soon"}                      | /wait:
+          {"mask":"a,_,b"}                     | /mask: the FieldMask has the path '_'
+          {"mask":"a,É"}                       | /mask: the FieldMask has the path 'É'
+          {"mask":"\\ud800"}                   | /mask: the string has half of a surrogate pair
+          {"any":{"@type":"\\ud800/p.A"}}      | /any: the string has half of a surrogate pair
           {"itemName":5}                       | /itemName: expected string
           {id:1}                               | it is not JSON
           {"at":"2026-02-30T00:00:00Z"}        | /at: expected a time
