@@ -93,6 +93,10 @@ final class Housekeeping implements AutoCloseable {
     counters.onMark();
   }
 
+  TableFileTasks fileWork() {
+    return fileWork;
+  }
+
   void awaitFileRemovals() {
     freed.finish();
   }

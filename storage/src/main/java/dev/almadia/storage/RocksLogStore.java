@@ -385,6 +385,11 @@ public final class RocksLogStore implements LogStore {
     return writer.rowWriter();
   }
 
+  /** For tests that hold it. */
+  TableFileTasks fileWork() {
+    return writer.fileWork();
+  }
+
   /** For tests that harm it. */
   Journal journal() {
     return journal;

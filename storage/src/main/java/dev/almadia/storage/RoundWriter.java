@@ -218,6 +218,10 @@ final class RoundWriter implements AutoCloseable {
     return payloads;
   }
 
+  TableFileTasks fileWork() {
+    return housekeeping.fileWork();
+  }
+
   void allowPayloadFiles() {
     placer.allow();
   }

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -219,6 +220,24 @@ class TableFaultTest {
       assertThat(groups(store).get(2L).log().selfId()).isEqualTo(ReplicaId.of(1, 3));
       assertThat(groups(store).get(2L).log().tail()).hasSize(1);
     }
+  }
+
+  @Test
+  void damagedGroupBeginsAnewOnlyAfterEarlierFileRemovals() throws RocksDBException {
+    Thread writer = Thread.currentThread();
+    var wasHereTooEarly = new CompletableFuture<Boolean>();
+    try (RocksLogStore store = RocksLogStore.open(holed(), StoreOptions.small())) {
+      TableFileTasks.Task slowRemoval =
+          () -> {
+            Waiting.until(() -> writer.getState() == Thread.State.WAITING);
+            wasHereTooEarly.complete(store.isHere(2, ReplicaId.of(1, 3)));
+          };
+      store.fileWork().add(slowRemoval);
+
+      store.write(synced(create(2, life(3))));
+    }
+
+    assertThat(wasHereTooEarly).isCompletedWithValue(false);
   }
 
   @Test
