@@ -25,7 +25,7 @@ final class StepDownCheck {
 
   private final SimCluster cluster;
 
-  /** Since when each look has found it so, by broker and group. */
+  /** When each running replica was first seen cut off, by broker and group. */
   private Map<Long, Long> leftSince = new TreeMap<>();
 
   StepDownCheck(SimCluster cluster) {

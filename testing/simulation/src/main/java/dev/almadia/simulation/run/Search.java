@@ -139,7 +139,7 @@ public final class Search {
     }
   }
 
-  /** Further runs may not differ, so a violation of the first two can be the only hint. */
+  /** Says how two runs differ. It names their violations, which a traced run may not repeat. */
   private List<String> difference(RunSpec one, RunResult first, RunResult second) {
     List<String> lines = new ArrayList<>();
     for (RunResult result : List.of(first, second)) {

@@ -5,6 +5,8 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.internal.v1.KafkaDataServiceGrpc;
+import dev.almadia.internal.v1.ResolveKafkaRequest;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimRandom;
@@ -204,10 +206,24 @@ public final class MirrorWorkload implements Workload {
     call(ProducerServiceGrpc.getProduceMethod(), request.build(), CALL_MILLIS, written -> {});
   }
 
-  /** Trims a partition whose topic is promoted, before its log knows that. */
+  /** Trims a partition whose topic is promoted, before its log knows that. It uses both ports. */
   private void trimEarly() {
     CopyLedger copy = anyCopy();
-    if (!copy.isPromoted() && !topic(copy.topic).isMirrored()) {
+    if (copy.isPromoted() || topic(copy.topic).isMirrored()) {
+      return;
+    }
+    if (random.chance(0.5)) {
+      var request = ResolveKafkaRequest.newBuilder();
+      request
+          .addQueriesBuilder()
+          .setGroupId(topic(copy.topic).partitions().get(copy.partition).raftGroupId())
+          .setTrimBefore(copy.state.getCopiedOffset());
+      call(
+          KafkaDataServiceGrpc.getResolveKafkaMethod(),
+          request.build(),
+          CALL_MILLIS,
+          trimmed -> {});
+    } else {
       var request =
           TrimPartitionRequest.newBuilder()
               .setTopic(copy.topic)
