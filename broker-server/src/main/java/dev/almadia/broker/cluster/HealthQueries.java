@@ -145,6 +145,7 @@ final class HealthQueries {
             context.image().mirrors().size())
         .addAllAdvisories(AdvisoryRules.apply(facts.readings(), watches.flapping()))
         .addAllAdvisories(AdvisoryRules.ofSecurityMode(context.image()))
+        .addAllAdvisories(QueueRules.ofCompactedTopics(context.image()))
         .build();
   }
 

@@ -1,18 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core.health;
 
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.codec.text.ShellWords;
+import dev.almadia.internal.v1.StoredQueue;
+import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.CheckResult;
+import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthResponse;
 import dev.almadia.v1.QueueGroup;
 import dev.almadia.v1.QueueInfo;
 import dev.almadia.v1.QueueStats;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Finds queues that are blocked, unserved or failing, or have lost records. These are advisories:
- * an application's trouble must not stop a rolling restart.
+ * Finds queues that are blocked, unserved or failing, or lose records. These are advisories: an
+ * application's trouble must not stop a rolling restart.
  */
 public final class QueueRules {
   /** The window of the alert with the same code. */
@@ -54,9 +61,40 @@ public final class QueueRules {
         .build();
   }
 
+  /** Names the topics whose compaction can remove a queue group's jobs or dead letters. */
+  public static List<Finding> ofCompactedTopics(MetadataImage image) {
+    FindingList found = new FindingList();
+    for (StoredQueueGroup group : image.queueGroups().values()) {
+      for (StoredQueue queue : group.getQueuesList()) {
+        if (isCompacted(image.topic(queue.getTopic()), queue.getTopicId())) {
+          addCompacted(found, group.getGroup(), queue.getTopic(), "an unfinished job");
+        }
+      }
+      String deadLetterTopic = group.getConfig().getDeadLetterTopic();
+      if (isCompacted(image.topic(deadLetterTopic), group.getDeadLetterTopicId())) {
+        addCompacted(found, group.getGroup(), deadLetterTopic, "a dead letter");
+      }
+    }
+    return found.toList();
+  }
+
+  /** A group does not use a later topic of the same name. */
+  private static boolean isCompacted(@Nullable TopicImage topic, long topicId) {
+    return topic != null && topic.topicId() == topicId && TopicCompaction.isOn(topic.config());
+  }
+
+  private static void addCompacted(FindingList found, String group, String topic, String loss) {
+    found.add(
+        "QUEUE_COMPACTED",
+        resourceOf(group, topic),
+        "compaction of topic '%s' removes %s of queue group '%s' once its key has a newer record"
+            .formatted(topic, loss, group),
+        "if each one counts: almadia topics alter " + topic + " --config compaction=off");
+  }
+
   private static void check(FindingList found, String group, QueueInfo queue, long nowMs) {
     QueueStats stats = queue.getStats();
-    String resource = resourceOf(group, queue);
+    String resource = resourceOf(group, queue.getTopic());
     String name = nameOf(group, queue);
     if (!stats.getOpenLimitAdvice().isEmpty()) {
       found.add(
@@ -87,7 +125,7 @@ public final class QueueRules {
 
   /** A leader of 0.3.0 leaves all these figures at 0. */
   private static void checkWork(FindingList found, QueueGroup group, QueueInfo queue) {
-    String resource = resourceOf(group.getGroup(), queue);
+    String resource = resourceOf(group.getGroup(), queue.getTopic());
     String name = nameOf(group.getGroup(), queue);
     String quoted = ShellWords.quote(group.getGroup());
     if (queue.getOldestDueAgeMs() > OLD_MS) {
@@ -127,8 +165,8 @@ public final class QueueRules {
     }
   }
 
-  private static String resourceOf(String group, QueueInfo queue) {
-    return "topics/" + queue.getTopic() + "/queues/" + group;
+  private static String resourceOf(String group, String topic) {
+    return "topics/" + topic + "/queues/" + group;
   }
 
   private static String nameOf(String group, QueueInfo queue) {
