@@ -75,6 +75,29 @@ async function compactsATopic(user) {
 }
 
 /** @type {Step} */
+async function warnsOfCombinedFeatures(user) {
+  const topic = { topic: 'mixed', partitions: 1, config: { dedupWindowMs: 60_000 } };
+  assert.match((await call('TopicService/CreateTopic', { topic })).warnings[0], /the records of transactions/);
+  await user.open('topics/mixed/settings');
+  for (const [row, key, value, warning] of [
+    ['Records then need a key', 'compaction', 'on', 'unfinished jobs and dead letters'],
+    ['such as 10GiB', 'retention.bytes', '1GiB', 'aborted transactions'],
+    ['remembers record ids', 'dedup.window', '1h', 'the records of transactions'],
+    ['Refuses values', 'schema.value', 'id', 'can refuse a resend'],
+  ]) {
+    await user.click('Change', user.row(row));
+    await user.plan({ [key]: value }, warning);
+    assert.equal(await user.dialog.getByText('can refuse a resend').count(), key === 'schema.value' ? 1 : 0);
+    await user.dismiss();
+  }
+  await user.open('topics/mixed/partitions');
+  await user.click('Add partitions');
+  await user.plan({ 'Partitions in all': '2' }, 'record id again');
+  await user.dismiss();
+  await call('TopicService/DeleteTopic', { topic: 'mixed' });
+}
+
+/** @type {Step} */
 async function managesAPartition(user) {
   await user.open('topics/payments/partitions');
   await user.click('Verify');
@@ -204,6 +227,7 @@ module.exports = [
   createsAndFillsATopic,
   changesSettings,
   compactsATopic,
+  warnsOfCombinedFeatures,
   managesAPartition,
   deletesATopic,
   resetsAndDeletesAGroup,

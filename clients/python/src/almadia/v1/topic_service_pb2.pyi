@@ -67,12 +67,14 @@ class CreateTopicRequest(_message.Message):
     def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., validate_only: bool = ..., assignments: _Optional[_Iterable[_Union[ReplicaAssignment, _Mapping]]] = ..., restore_from: _Optional[str] = ..., restore_history: _Optional[int] = ...) -> None: ...
 
 class CreateTopicResponse(_message.Message):
-    __slots__ = ["restored", "topic"]
+    __slots__ = ["restored", "topic", "warnings"]
     RESTORED_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     restored: RestoredTopic
     topic: Topic
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., restored: _Optional[_Union[RestoredTopic, _Mapping]] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., restored: _Optional[_Union[RestoredTopic, _Mapping]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class DeleteTopicRequest(_message.Message):
     __slots__ = ["etag", "topic", "validate_only"]
@@ -579,12 +581,14 @@ class UpdateTopicRequest(_message.Message):
     def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., update_mask: _Optional[_Union[_field_mask_pb2.FieldMask, _Mapping]] = ..., etag: _Optional[str] = ..., validate_only: bool = ..., assignments: _Optional[_Iterable[_Union[ReplicaAssignment, _Mapping]]] = ...) -> None: ...
 
 class UpdateTopicResponse(_message.Message):
-    __slots__ = ["retention_impact", "topic"]
+    __slots__ = ["retention_impact", "topic", "warnings"]
     RETENTION_IMPACT_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     retention_impact: RetentionImpact
     topic: Topic
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., retention_impact: _Optional[_Union[RetentionImpact, _Mapping]] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., retention_impact: _Optional[_Union[RetentionImpact, _Mapping]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class VerifyPartitionRequest(_message.Message):
     __slots__ = ["partition", "reads_objects", "topic"]

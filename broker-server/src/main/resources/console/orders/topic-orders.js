@@ -66,12 +66,13 @@ const impactNotice = ({ records, bytes, unknownPartitions = [] }) => [
 async function planUpdate(request, effect, options) {
   if (Object.values(options).flat().length === 0) return { effect: 'Nothing changes yet.' };
   const name = request.topic?.topic ?? '';
-  const { retentionImpact } = await call('TopicService/UpdateTopic', { ...request, validateOnly: true });
+  const { retentionImpact, warnings = [] } = await call('TopicService/UpdateTopic', { ...request, validateOnly: true });
   return {
     effect,
     detail: [
       retentionImpact && impactNotice(retentionImpact),
       isCompacted(request.topic?.config) && notice('warn', 'This permanently removes all but the newest record of each key.'),
+      warnings.map((text) => notice('warn', `Note: ${text}.`)),
     ],
     command: almadiaLine('topics alter', [name], options),
     run: () => call('TopicService/UpdateTopic', request).then(() => `Changed ${name}.`),
@@ -120,7 +121,10 @@ export const addPartitions = ({ topic, partitions = 0, etag }) => ({
     });
     return {
       ...plan,
-      detail: plan.run && notice('warn', 'Keys move to other partitions, so new records of a key can be read before its older ones.'),
+      detail: plan.run && [
+        notice('warn', 'Keys move to other partitions, so new records of a key can be read before its older ones.'),
+        plan.detail,
+      ],
     };
   },
 });

@@ -33,6 +33,7 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.CompactPartitionRequest;
 import dev.almadia.v1.CompactPartitionResponse;
@@ -208,16 +209,17 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
                     .then(command -> TopicCommands.chargeTo(caller, image, command)),
             request.getValidateOnly(),
             false,
-            (image, command, index) ->
-                (plan.source() == null
-                        ? CreateTopicResponse.newBuilder()
-                        : CreateTopicResponse.newBuilder().setRestored(plan.report()))
-                    .setTopic(
-                        topicOr(
-                            image,
-                            request.getTopic().getTopic(),
-                            command.getCreateTopic().getTopic()))
-                    .build(),
+            (image, command, index) -> {
+              Topic topic =
+                  topicOr(
+                      image, request.getTopic().getTopic(), command.getCreateTopic().getTopic());
+              return (plan.source() == null
+                      ? CreateTopicResponse.newBuilder()
+                      : CreateTopicResponse.newBuilder().setRestored(plan.report()))
+                  .setTopic(topic)
+                  .addAllWarnings(TopicWarnings.ofCreation(topic))
+                  .build();
+            },
             (image, answer) -> shows(image, answer.getTopic())));
   }
 
@@ -247,13 +249,17 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
                 image -> update(image, request),
                 request.getValidateOnly(),
                 request.getEtag().isEmpty(),
-                (image, command, index) ->
-                    UpdateTopicResponse.newBuilder()
-                        .setTopic(
-                            command.hasAddPartitions()
-                                ? grown(image, request.getTopic())
-                                : updated(image, command))
-                        .build(),
+                (image, command, index) -> {
+                  Topic topic =
+                      command.hasAddPartitions()
+                          ? grown(image, request.getTopic())
+                          : updated(image, command);
+                  var warnings = new TopicWarnings(topic, request.getUpdateMask().getPathsList());
+                  return UpdateTopicResponse.newBuilder()
+                      .setTopic(topic)
+                      .addAllWarnings(warnings.all())
+                      .build();
+                },
                 (image, changed) -> shows(image, changed.getTopic())));
     boolean isAsked = request.getValidateOnly() && TopicCommands.changesRetention(request);
     // Once, by the broker that took the call from the client.

@@ -5,10 +5,9 @@ import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaException;
+import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.v1.QueueGroup;
-import dev.almadia.v1.SchemaCheck;
 import dev.almadia.v1.Topic;
-import dev.almadia.v1.TopicConfig;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -27,34 +26,9 @@ public final class FeatureWarnings {
    * @param changed the keys of the settings that the user has changed
    */
   public static void ofSettings(Topic topic, Collection<String> changed, Console console) {
-    say(ofChecks(topic, changed), console);
-    if (changed.contains("dedup.window") && topic.getConfig().getDedupWindowMs() > 0) {
-      console.say("record ids do not deduplicate the records of transactions");
-    }
-    if (changed.contains("retention.bytes") && topic.getConfig().getRetentionBytes() > 0) {
-      console.say("records of aborted transactions count toward retention.bytes");
-    }
-  }
-
-  static List<String> ofChecks(Topic topic, Collection<String> changed) {
-    TopicConfig config = topic.getConfig();
-    List<String> warnings = new ArrayList<>();
-    if (Math.max(config.getSchemaValueValue(), config.getSchemaKeyValue())
-        <= SchemaCheck.SCHEMA_CHECK_OFF_VALUE) {
-      return warnings;
-    }
-    boolean changesCheck = changed.stream().anyMatch(key -> key.startsWith("schema."));
-    if (changesCheck && config.hasMirroredFrom() && !config.getMirroredFrom().getPromoted()) {
-      warnings.add(
-          "topic '" + topic.getTopic() + "' does not check the records that its mirror copies");
-    }
-    if ((changesCheck || changed.contains("dedup.window")) && config.getDedupWindowMs() > 0) {
-      warnings.add(
-          "after a change of its schemas, topic '"
-              + topic.getTopic()
-              + "' can refuse a resend whose record id it has stored; use an idempotent producer");
-    }
-    return warnings;
+    var warnings = new TopicWarnings(topic, changed.stream().map(TopicConfigs::field).toList());
+    say(warnings.ofChecks(), console);
+    warnings.ofTransactions().forEach(console::say);
   }
 
   /** Says what compaction does to the offsets and moved keys of an existing topic. */

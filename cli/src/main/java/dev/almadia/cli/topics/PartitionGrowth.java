@@ -11,6 +11,7 @@ import dev.almadia.cli.common.Pacer;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaException;
+import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
@@ -80,13 +81,8 @@ final class PartitionGrowth {
         "about "
             + movedPercent(from, to)
             + "% of the keys move to another partition, and their stored records stay; readers may get a key's newer records first");
-    if (TopicConfigs.isCompacted(before.getConfig())) {
-      console.say(
-          "warning: compaction works per partition, so a moved key keeps its old value in its former partition; 'almadia get' finds it only with --partition, and a tombstone does not remove it");
-    }
-    if (before.getConfig().getDedupWindowMs() > 0) {
-      console.say(
-          "warning: for one dedup.window, a writer that chooses partitions itself can store a moved key's record id again");
+    for (String warning : new TopicWarnings(before, List.of("partitions")).all()) {
+      console.say("warning: " + warning);
     }
     showGroups(to - from, groupWait != null);
     if (isDryRun) {

@@ -8,8 +8,6 @@ import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.FakeCluster;
 import dev.almadia.v1.QueueGroup;
 import dev.almadia.v1.RestoredTopic;
-import dev.almadia.v1.SchemaCheck;
-import dev.almadia.v1.Topic;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -35,21 +33,6 @@ class FeatureWarningsTest {
         .asString()
         .contains("dead letter", "'mail'");
     assertThat(FeatureWarnings.ofCompaction("other", groups)).isEmpty();
-  }
-
-  @Test
-  void aCheckWarnsOfAMirrorUntilThePromotion() {
-    var topic = Topic.newBuilder().setTopic("orders");
-    var origin =
-        topic.getConfigBuilder().setSchemaKey(SchemaCheck.SCHEMA_CHECK_ID).getMirroredFromBuilder();
-
-    assertThat(FeatureWarnings.ofChecks(topic.build(), List.of("schema.key")))
-        .singleElement()
-        .asString()
-        .contains("its mirror");
-    assertThat(FeatureWarnings.ofChecks(topic.build(), List.of("tiering"))).isEmpty();
-    origin.setPromoted(true);
-    assertThat(FeatureWarnings.ofChecks(topic.build(), List.of("schema.key"))).isEmpty();
   }
 
   @Test

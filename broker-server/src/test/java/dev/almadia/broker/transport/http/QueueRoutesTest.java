@@ -150,6 +150,45 @@ class QueueRoutesTest {
   }
 
   @Test
+  void compactionOfJobsOrDeadLettersIsAnAdvisory() throws Exception {
+    cluster.createTopic("letters", 1);
+    queue("keyed", ",deadLetterTopic:letters");
+    assertThat(advisories()).doesNotContain("QUEUE_COMPACTED");
+
+    assertThat(setCompaction("keyed", "ON").get("warnings").toString()).contains("unfinished jobs");
+    setCompaction("letters", "ON");
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(advisories())
+                    .contains(
+                        "topics/keyed/queues/keyed",
+                        "'keyed' removes an unfinished job",
+                        "'letters' removes a dead letter"));
+
+    // The group does not write to a later topic of that name.
+    rpc("TopicService/DeleteTopic", "{topic:letters}");
+    cluster.createTopic("letters", 1);
+    setCompaction("letters", "ON");
+    assertThat(setCompaction("keyed", "OFF").has("warnings")).isFalse();
+
+    await().untilAsserted(() -> assertThat(advisories()).doesNotContain("QUEUE_COMPACTED"));
+  }
+
+  private static JsonObject setCompaction(String topic, String value) throws IOException {
+    return rpc(
+        "TopicService/UpdateTopic",
+        "{topic:{topic:%s,config:{compaction:COMPACTION_%s}},updateMask:config.compaction}"
+            .formatted(topic, value));
+  }
+
+  private static String advisories() throws IOException {
+    return String.valueOf(
+        rpc("ClusterService/GetClusterHealth", "{allChecks:true}").get("advisories"));
+  }
+
+  @Test
   void theOpenLimitIsExplainedAndLeavesTheClusterHealthy() throws Exception {
     String queue = queue("full", ",maxOpen:1", "a", "b");
 
