@@ -14,7 +14,7 @@ final class FieldMasks {
 
   /** Checks one path of a record. */
   static void checkStored(String path) throws Mismatch {
-    // Commas come first, because the library would make an object of each part.
+    // The check for a comma spares the library a split into millions of paths.
     if (path.contains(",") || !survivesJson(FieldMask.newBuilder().addPaths(path).build())) {
       throw changed(path);
     }
