@@ -31,7 +31,8 @@ public record SegmentSummary(Segment segment, boolean hasKeys) {
   private static final int X_TO_THE_8 = 1 << 23;
 
   /**
-   * Reads the index, the first block and the last one, with at most four reads.
+   * Reads the index, the first block and the last one, with at most four reads. Only a list has the
+   * checksum of an index, so a damaged index that is still consistent passes here.
    *
    * @throws StoreException if they are damaged
    */
