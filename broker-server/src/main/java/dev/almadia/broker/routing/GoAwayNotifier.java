@@ -27,6 +27,8 @@ public final class GoAwayNotifier {
 
   /** The going_away message to send now; null if none is due. Called a few times a second. */
   public @Nullable GoingAway turn() {
+    // A stop sets both. In the other order, one that begins between the reads looks like a drain.
+    boolean isLeaving = broker.isLeaving();
     if (broker.isShuttingDown()) {
       if (saidStopping) {
         return null;
@@ -35,7 +37,7 @@ public final class GoAwayNotifier {
       stopsAtNanos = broker.nanoTime() + TimeUnit.MILLISECONDS.toNanos(GRACE_MS);
       return message(GRACE_MS, "the broker is stopping");
     }
-    if (!broker.isLeaving()) {
+    if (!isLeaving) {
       // It may be drained again.
       saidDrained = false;
       return null;
