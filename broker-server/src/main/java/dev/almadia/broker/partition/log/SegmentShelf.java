@@ -116,6 +116,21 @@ public final class SegmentShelf {
     return all.stream().filter(mayTry).findFirst().orElse(null);
   }
 
+  /**
+   * The segment to upload next; null if none. Uploads wait for a file that a replica may still
+   * have, because a restore without a manifest would find a hole in its place.
+   *
+   * @param stored the names of the segments that are uploaded, and not marked yet
+   */
+  public synchronized @Nullable Segment nextUpload(SegmentList list, Set<String> stored) {
+    return list.segments().subList(list.uploadedCount(), list.segments().size()).stream()
+        .filter(segment -> !stored.contains(segment.getName()))
+        .filter(segment -> holds(segment) || !isLost(segment))
+        .findFirst()
+        .filter(this::holds)
+        .orElse(null);
+  }
+
   /** The files that no list will name again, unless nothing has changed since the last call. */
   synchronized List<String> garbage(SegmentTable table) {
     long term = table.appliedTerm();

@@ -68,12 +68,7 @@ final class Uploads {
   }
 
   private @Nullable Segment nextUpload() {
-    SegmentList list = list();
-    return list.segments().subList(list.uploadedCount(), list.segments().size()).stream()
-        .filter(segment -> !stored.contains(segment.getName()))
-        .filter(partition.segments().shelf()::holds)
-        .findFirst()
-        .orElse(null);
+    return partition.segments().shelf().nextUpload(list(), stored);
   }
 
   private @Nullable Segment nextCopy() {
