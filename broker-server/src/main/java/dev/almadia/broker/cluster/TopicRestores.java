@@ -75,7 +75,7 @@ public final class TopicRestores {
     }
   }
 
-  private record Planned(Pins.Pin pin, RestoredTopic report) {}
+  private record Planned(Pins.Pin pin, RestoredTopic report, boolean hasUncheckedIndex) {}
 
   public TopicRestores(ControlParts parts) {
     this.context = parts.context();
@@ -244,6 +244,9 @@ public final class TopicRestores {
         .thenApply(
             all -> {
               all.forEach(one -> add(one.report, report));
+              if (all.stream().anyMatch(Planned::hasUncheckedIndex)) {
+                report.addWarnings(SavedPartition.uncheckedIndexWarning(report.getTopic()));
+              }
               report.addAllHistories(
                   cluster.histories(all.stream().map(one -> one.report.getHistoriesList())));
               Pins pins =
@@ -266,7 +269,11 @@ public final class TopicRestores {
                   List<Planned> some = new ArrayList<>();
                   for (int number : numbers) {
                     SavedPartition one = cluster.partition(store, saved, number);
-                    some.add(new Planned(Pins.Pin.of(one), one.report(number, limits, nowMs)));
+                    some.add(
+                        new Planned(
+                            Pins.Pin.of(one),
+                            one.report(number, limits, nowMs),
+                            one.hasUncheckedIndex()));
                   }
                   return some;
                 });

@@ -148,6 +148,9 @@ final class BucketReader {
         if (saved.origin() == SavedPartition.Origin.REBUILT) {
           report.addRebuiltPartitions(number);
         }
+        if (saved.hasUncheckedIndex() && report.getWarningsCount() == 0) {
+          report.addWarnings(SavedPartition.uncheckedIndexWarning(name()));
+        }
         if (!gaps.isEmpty()) {
           report.addIncompletePartitions(number).addAllGaps(SavedPartition.shortened(number, gaps));
         }

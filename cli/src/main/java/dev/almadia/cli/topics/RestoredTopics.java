@@ -140,9 +140,6 @@ public final class RestoredTopics {
       console.say("a restore forgets sequences and record ids, so a resend is stored again");
     }
     boolean unused = sayRetention(topics, isCreated, console);
-    topics.stream()
-        .flatMap(topic -> topic.getWarningsList().stream())
-        .forEach(warning -> console.say("almadia: warning: " + warning));
     int exitCode = exitCode(topics, console);
     if (topics.stream().anyMatch(RestoredTopics::hasLostObject)) {
       console.say(
@@ -160,9 +157,13 @@ public final class RestoredTopics {
                     && !topic.getRebuiltPartitionsList().contains(gap.getPartition()));
   }
 
-  /** Names what the topics lack. With anything, the command is partly done. */
+  /**
+   * Prints the warnings and what the topics lack. If they lack anything, the command is partly
+   * done.
+   */
   public static int exitCode(List<RestoredTopic> topics, Console console) {
     for (RestoredTopic topic : topics) {
+      topic.getWarningsList().forEach(warning -> console.say("almadia: warning: " + warning));
       String name = " of topic '" + topic.getTopic() + "' ";
       if (topic.getRebuiltPartitionsCount() > 0) {
         console.say(

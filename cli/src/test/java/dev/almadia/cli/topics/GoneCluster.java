@@ -16,6 +16,7 @@ import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.v1.StoredBatch;
 import dev.almadia.v1.Tiering;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 
 /**
  * The folder of a cluster that is gone. It has one topic of its own name, with three segments of
@@ -23,6 +24,8 @@ import java.io.ByteArrayOutputStream;
  */
 record GoneCluster(ObjectStore store, ObjectKeys keys) {
   static final long GROUP = 7;
+  private static final int FOOTER_BYTES = 12;
+  private static final int FIRST_TIME_POSITION = 24;
 
   static GoneCluster write(ObjectStore store, String name, long retentionMs) {
     GoneCluster gone = new GoneCluster(store, new ObjectKeys(name));
@@ -76,6 +79,28 @@ record GoneCluster(ObjectStore store, ObjectKeys keys) {
     }
     store.put(keys.segment(GROUP, segment), Content.of(bytes));
     return segment;
+  }
+
+  /** Flips a bit of the first block's highest time in the index. A second call repairs it. */
+  void flipIndexBit(String name) {
+    byte[] bytes = read(name);
+    int indexStart = ByteBuffer.wrap(bytes).getInt(bytes.length - FOOTER_BYTES);
+    bytes[indexStart + FIRST_TIME_POSITION] ^= 1;
+    store.put(keyOf(name), Content.of(bytes));
+  }
+
+  private String keyOf(String name) {
+    return keys.folder(GROUP) + name + ObjectKeys.SEGMENT;
+  }
+
+  private byte[] read(String name) {
+    long bytes =
+        store.list(keys.folder(GROUP)).stream()
+            .filter(item -> item.name().equals(name + ObjectKeys.SEGMENT))
+            .findFirst()
+            .orElseThrow()
+            .bytes();
+    return store.get(keyOf(name), 0, (int) bytes);
   }
 
   void deleteAllIn(String folder) {

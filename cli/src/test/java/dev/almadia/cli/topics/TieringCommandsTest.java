@@ -135,6 +135,37 @@ class TieringCommandsTest {
   }
 
   @Test
+  void aDamagedIndexIsNamedWithoutAManifest() {
+    GoneCluster gone = GoneCluster.write(OBJECTS, "index", -1);
+    gone.deleteAllIn(gone.keys().manifests(GoneCluster.GROUP));
+    gone.flipIndexBit("1-2-0");
+    String[] lack = {"lacks offsets 3 to 5", "1-2-0.segment cannot be read"};
+
+    assertPartlyDone(readStore("index/index"), lack);
+    assertPartlyDone(run("cluster restore --from index --dry-run"), lack);
+
+    gone.flipIndexBit("1-2-0");
+    assertThat(run("cluster restore --from index").succeeds().err()).doesNotContain("warning");
+    assertThat(read("index", "start:end")).isEqualTo("0,1,2,3,4,5,6,7,8,");
+  }
+
+  @Test
+  void anIndexThatCannotBeCheckedIsUsedWithAWarning() {
+    GoneCluster gone = GoneCluster.write(OBJECTS, "older", -1);
+    gone.deleteAllIn(gone.keys().manifests(GoneCluster.GROUP));
+    gone.writeSegment("1-2-0", 3, "", 4);
+    String warning = "warning: topic 'older' has older segments whose indexes";
+
+    Cli.Run stored = readStore("older/older");
+    assertThat(stored.out()).isEqualTo("0,1,2,3,5,6,7,8,");
+    assertPartlyDone(stored, warning, "lacks offsets 4 to 4");
+    assertThat(run("cluster restore --from older").succeeds().err()).containsOnlyOnce(warning);
+
+    gone.writeSegment("1-2-0", 3, "", -1);
+    assertThat(read("older", "start:end")).isEqualTo("0,1,2,3,4,5,6,7,8,");
+  }
+
+  @Test
   void anotherHistoryIsNamedAndCanBeChosen() {
     GoneCluster gone = GoneCluster.write(OBJECTS, "forked", -1);
     gone.writeHistory("other", 2);

@@ -3,6 +3,8 @@ package dev.almadia.broker.partition.segment;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.record.BatchRecords;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
@@ -89,6 +91,14 @@ final class SegmentBuilds {
             .thenApply(made -> checked(made.equals(wanted), made)));
   }
 
+  private SegmentWriter writerOf(NewFile file, boolean indexesKeys) {
+    SegmentWriter writer = new SegmentWriter(file::write, limits.blockBytes(), indexesKeys);
+    if (Features.isUsed(Feature.INDEX_CHECKSUMS, work.broker.image())) {
+      writer.addIndexChecksum();
+    }
+    return writer;
+  }
+
   private static Segment checked(boolean isRight, Segment segment) {
     if (!isRight) {
       throw new StoreException(
@@ -109,7 +119,7 @@ final class SegmentBuilds {
     Roll(Partition partition, Range range, NewFile file, boolean indexesKeys) {
       this.partition = partition;
       this.range = range;
-      this.writer = new SegmentWriter(file::write, limits.blockBytes(), indexesKeys);
+      this.writer = writerOf(file, indexesKeys);
       this.nextOffset = range.firstOffset();
     }
 
@@ -199,7 +209,7 @@ final class SegmentBuilds {
       boolean indexesKeys,
       BiConsumer<SegmentWriter, SegmentReader.Batch> add) {
     NewFile file = new NewFile(partition, name, "rewrite", indexesKeys);
-    SegmentWriter writer = new SegmentWriter(file::write, limits.blockBytes(), indexesKeys);
+    SegmentWriter writer = writerOf(file, indexesKeys);
     Deque<Segment> left = new ArrayDeque<>(inputs);
     long[] nextOffset = {0};
     LongSupplier step =

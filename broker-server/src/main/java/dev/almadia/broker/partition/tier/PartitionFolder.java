@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -38,13 +39,20 @@ final class PartitionFolder {
   private final ObjectStore store;
   private final ObjectKeys keys;
   private final long raftGroupId;
+
+  /** Whether an object of this size may be read whole, to check its index. */
+  private final LongPredicate mayReadWhole;
+
   private final Map<String, Map<String, Item>> listings = new HashMap<>();
   private final List<RestoreGap> gaps = new ArrayList<>();
+  private boolean hasUncheckedIndex;
 
-  PartitionFolder(ObjectStore store, ObjectKeys keys, long raftGroupId) {
+  PartitionFolder(
+      ObjectStore store, ObjectKeys keys, long raftGroupId, LongPredicate mayReadWhole) {
     this.store = store;
     this.keys = keys;
     this.raftGroupId = raftGroupId;
+    this.mayReadWhole = mayReadWhole;
   }
 
   /** The ends of the histories among these manifests. */
@@ -98,7 +106,7 @@ final class PartitionFolder {
               .setLastWriteMs(one.map(some -> some.head().writtenMs()).orElse(0L))
               .build());
     }
-    return new SavedPartition(manifest, origin, lost, gaps, found);
+    return new SavedPartition(manifest, origin, lost, gaps, found, hasUncheckedIndex);
   }
 
   /** Version 0.3.0 does not see the second copy of a manifest. */
@@ -189,6 +197,7 @@ final class PartitionFolder {
     List<RebuiltList.Found> objects =
         objectsAfter(
             base, tip == null ? Lineage.NONE : tip.head().parsed().epoch(), others, damaged);
+    hasUncheckedIndex = objects.stream().anyMatch(one -> !one.summary().isIndexChecked());
     RebuiltList rebuilt =
         RebuiltList.of(
             base,
@@ -268,7 +277,10 @@ final class PartitionFolder {
       String key, String name, long bytes, List<String> damaged) {
     try {
       return SegmentSummary.read(
-          name, bytes, (position, length) -> store.get(key, position, length));
+          name,
+          bytes,
+          (position, length) -> store.get(key, position, length),
+          () -> mayReadWhole.test(bytes));
     } catch (StoreException e) {
       damaged.add("the object " + key + " cannot be read: " + e.getMessage());
     } catch (ObjectStoreException e) {

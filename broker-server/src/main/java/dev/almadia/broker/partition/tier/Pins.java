@@ -196,7 +196,8 @@ public final class Pins {
       }
       DocumentName name = DocumentName.of(pin);
       List<Tip<SegmentList>> tips =
-          new PartitionFolder(store, keys, raftGroupId).tipsOf(Documents.list(store, folder));
+          new PartitionFolder(store, keys, raftGroupId, bytes -> false)
+              .tipsOf(Documents.list(store, folder));
       // Nothing is swept while the folder has several histories.
       Tip.Intact<SegmentList> later = tips.size() == 1 ? tips.get(0).intact() : null;
       if (later == null

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the store has of one history of a cluster. All restores, and reads without a broker, begin
- * here. Immutable; calls with a store block.
+ * here. Any thread; calls with a store block.
  *
  * <p>The histories of the catalogs have the first numbers. If a partition has forked on its own,
  * further numbers choose among its other tips, and go by the first history in all else.
@@ -40,6 +41,10 @@ public final class SavedCluster {
   /** Each folder that no catalog names costs a listing. */
   private static final int UNNAMED_MAX = 100;
 
+  /** A restore reads at most this much of whole objects, because its caller waits. */
+  private static final long WHOLE_BYTES_MAX = 256 << 20;
+
+  private final AtomicLong wholeBytes = new AtomicLong();
   private final String field;
   private final ObjectKeys keys;
   private final List<History> histories;
@@ -265,7 +270,9 @@ public final class SavedCluster {
 
   /** Chooses a partition's manifest or rebuilds its list, and checks the sizes of its objects. */
   public SavedPartition partition(ObjectStore store, long raftGroupId) {
-    return new PartitionFolder(store, keys, raftGroupId).read(histories, number);
+    return new PartitionFolder(
+            store, keys, raftGroupId, bytes -> wholeBytes.addAndGet(bytes) <= WHOLE_BYTES_MAX)
+        .read(histories, number);
   }
 
   /** The same for a partition of a catalog's topic. */

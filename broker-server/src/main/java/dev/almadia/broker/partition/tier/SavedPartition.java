@@ -22,13 +22,15 @@ import java.util.stream.Stream;
  * @param manifest without a key if it has none, or if its list was rebuilt
  * @param lost the names of its segments whose objects are missing or have a wrong size
  * @param gaps without the partition's number
+ * @param hasUncheckedIndex its list was rebuilt from an index that could not be checked
  */
 public record SavedPartition(
     Manifest manifest,
     Origin origin,
     Set<String> lost,
     List<RestoreGap> gaps,
-    List<StoreHistory> histories) {
+    List<StoreHistory> histories,
+    boolean hasUncheckedIndex) {
 
   /** A report names this many gaps of a partition, and then one range with all others. */
   private static final int GAPS_MAX = 20;
@@ -61,7 +63,16 @@ public record SavedPartition(
         origin,
         lost,
         Stream.concat(gaps.stream(), Stream.of(doubt(0, message))).toList(),
-        histories);
+        histories,
+        hasUncheckedIndex);
+  }
+
+  /** The warning for a topic of which a partition {@link #hasUncheckedIndex}. */
+  public static String uncheckedIndexWarning(String topic) {
+    return "topic '"
+        + topic
+        + "' has older segments whose indexes could not be checked without their manifest;"
+        + " a damaged index can hide records, so put the manifest back if you can";
   }
 
   /** What a restore brings back, and what the new topic's retention removes of it. */

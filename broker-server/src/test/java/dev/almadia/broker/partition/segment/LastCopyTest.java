@@ -6,6 +6,8 @@ import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.core.segment.SegmentReader;
+import dev.almadia.broker.partition.core.segment.SegmentSummary;
 import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.v1.ClusterServiceGrpc;
@@ -119,6 +121,15 @@ class LastCopyTest {
   private void assertFirstIsReadFromTheStore() {
     await().until(() -> partition().getUploadedLocalBytes() == 0);
     assertThat(BrokerClusterTest.fetch(cluster.channel(1), TOPIC, 0).toString()).contains("first");
+  }
+
+  @Test
+  void anUploadedIndexCanBeCheckedWithoutItsManifest() throws Exception {
+    byte[] file = Files.readAllBytes(segments().get(0));
+    SegmentReader.Source source =
+        (at, length) -> Arrays.copyOfRange(file, (int) at, (int) at + length);
+
+    assertThat(SegmentSummary.read("", file.length, source, () -> false).isIndexChecked()).isTrue();
   }
 
   @Test

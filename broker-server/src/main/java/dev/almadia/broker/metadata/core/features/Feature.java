@@ -66,6 +66,8 @@ public enum Feature {
   PINNED_RESTORES("pinned-restores", 3),
   /** Lists and catalogs record their epochs, which proves whose an object is. */
   LINEAGE("lineage", 3),
+  /** A segment's index has a checksum. Earlier versions would roll another file from one log. */
+  INDEX_CHECKSUMS("index-checksums", 3),
   /** A partition whose replicas are all lost can be restored in place. */
   PARTITION_RESTORES("partition-restores", 3),
   /** A topic's labels can hold all of Kafka's configs, and long values. */

@@ -178,7 +178,7 @@ public record RebuiltList(SegmentList list, List<Hole> holes, long forkOffset) {
             .setRecords((int) Math.min(whole.segment().getRecords(), endOffset - whole.first()))
             .build();
     return new Found(
-        new SegmentSummary(segment, whole.summary.hasKeys()),
+        new SegmentSummary(segment, whole.summary.hasKeys(), whole.summary.isIndexChecked()),
         whole.stamp,
         whole.writtenMs,
         whole.isOfOther);

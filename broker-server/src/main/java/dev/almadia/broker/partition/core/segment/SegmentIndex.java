@@ -15,8 +15,11 @@ import java.nio.ByteBuffer;
  * index      blocks 4 | keys 4 | position of the key index 4
  *            per block: position 4 | next offset 8 | highest time 8 | size of earlier batches 8 | CRC32C 4
  *            per page: first digest 16 | CRC32C 4
+ *            CRC32C of the index up to here 4
  * footer     position of the index 4 | version 4 | magic 4
  * </pre>
+ *
+ * <p>The last checksum exists from feature level 3 on. Only a restore without a manifest needs it.
  */
 public final class SegmentIndex {
   static final int VERSION = 1;
@@ -29,9 +32,11 @@ public final class SegmentIndex {
   static final int ROW_BYTES = 24;
   static final int PAGE_ROWS = 170;
   static final int HEAD_BYTES = 12;
+  static final int CHECKSUM_BYTES = 4;
   static final int FOOTER_BYTES = 12;
   private static final int BLOCK_BYTES = 32;
   private static final int PAGE_BYTES = 20;
+  private static final int DIGEST_BYTES = 16;
 
   private final ByteBuffer bytes;
   final int blocks;
@@ -56,13 +61,24 @@ public final class SegmentIndex {
     return new SegmentIndex(ByteBuffer.wrap(bytes));
   }
 
-  /** Whether its numbers agree with each other, and with its position in the file. */
+  /** Whether anything lies between its rows and the footer. */
+  boolean hasChecksum() {
+    return rowsEnd() + FOOTER_BYTES != bytes.capacity();
+  }
+
+  private long rowsEnd() {
+    return HEAD_BYTES + (long) blocks * BLOCK_BYTES + (long) pages() * PAGE_BYTES;
+  }
+
+  private boolean isChecksumRight() {
+    int position = bytes.capacity() - FOOTER_BYTES - CHECKSUM_BYTES;
+    return position == rowsEnd()
+        && bytes.getInt(position) == new ByteSlice(bytes.array(), 0, position).crc32c();
+  }
+
+  /** Whether its numbers agree with each other, its checksum, and its position in the file. */
   boolean isConsistent(int indexPosition) {
-    long pages = ((long) keys + PAGE_ROWS - 1) / PAGE_ROWS;
-    if (blocks < 0
-        || keys < 0
-        || HEAD_BYTES + (long) blocks * BLOCK_BYTES + pages * PAGE_BYTES + FOOTER_BYTES
-            != bytes.capacity()) {
+    if (blocks < 0 || keys < 0 || (hasChecksum() && !isChecksumRight())) {
       return false;
     }
     for (int block = 0; block < blocks; block++) {
@@ -106,13 +122,19 @@ public final class SegmentIndex {
 
   /** The only page that may have a key; -1 if none may. */
   int pageOf(KeyDigest key) {
-    return Searches.first(
-            (keys + PAGE_ROWS - 1) / PAGE_ROWS, page -> key.compareTo(bytes, pageAt(page)) < 0)
-        - 1;
+    return Searches.first(pages(), page -> key.compareTo(bytes, pageAt(page)) < 0) - 1;
+  }
+
+  int pages() {
+    return (int) (((long) keys + PAGE_ROWS - 1) / PAGE_ROWS);
+  }
+
+  ByteBuffer firstDigest(int page) {
+    return bytes.slice(pageAt(page), DIGEST_BYTES);
   }
 
   int pageCrc32c(int page) {
-    return bytes.getInt(pageAt(page) + 16);
+    return bytes.getInt(pageAt(page) + DIGEST_BYTES);
   }
 
   private static int blockAt(int block) {

@@ -27,7 +27,12 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
   }
 
   /** A serialized StoredBatch, with the highest time of its records. */
-  public record Batch(ByteSlice bytes, long nextOffset, long highestTimeMs, boolean isAborted) {}
+  public record Batch(ByteSlice bytes, long nextOffset, long highestTimeMs, boolean isAborted) {
+    /** Its size, as retention counts it. */
+    long countedBytes() {
+      return (long) bytes.length() + LoggedBatch.OVERHEAD_BYTES;
+    }
+  }
 
   static void check(ByteSlice bytes, int crc32c, String what) {
     if (bytes.crc32c() != crc32c) {
@@ -66,7 +71,7 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
         : segment.getEndOffset();
   }
 
-  private List<Batch> blocks(int from, int to) {
+  List<Batch> blocks(int from, int to) {
     List<Batch> batches = new ArrayList<>();
     if (from == to) {
       return batches;
@@ -115,7 +120,7 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
     long start = startBytes + index.bytesBefore(block);
     for (Batch batch : blocks(block, block + 1)) {
       long next = hasRecordsFrom(batch.nextOffset()) ? batch.nextOffset() : segment.getEndOffset();
-      long end = start + batch.bytes().length() + LoggedBatch.OVERHEAD_BYTES;
+      long end = start + batch.countedBytes();
       if (next > offset) {
         return new LoggedBatch(
             1, first, next, StoredBatches.read(batch.bytes()).appendTimeMs(), start, end);

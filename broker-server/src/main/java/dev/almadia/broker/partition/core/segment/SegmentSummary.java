@@ -2,13 +2,13 @@
 package dev.almadia.broker.partition.core.segment;
 
 import dev.almadia.broker.partition.core.record.StoredBatches;
-import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
@@ -17,8 +17,9 @@ import java.util.stream.IntStream;
  * @param segment its range is that of its records, and is empty if it has none. Its records are
  *     counted by their offsets. It has no summary of its keys, so compaction indexes it again
  * @param hasKeys the file has a key index, so compaction may have removed records
+ * @param isIndexChecked its index agrees with its own checksum, or with the whole file
  */
-public record SegmentSummary(Segment segment, boolean hasKeys) {
+public record SegmentSummary(Segment segment, boolean hasKeys, boolean isIndexChecked) {
   /** The first read takes this much of the file's end, which holds the index of a full segment. */
   private static final int TAIL_BYTES = 256 << 10;
 
@@ -31,12 +32,14 @@ public record SegmentSummary(Segment segment, boolean hasKeys) {
   private static final int X_TO_THE_8 = 1 << 23;
 
   /**
-   * Reads the index, the first block and the last one, with at most four reads. Only a list has the
-   * checksum of an index, so a damaged index that is still consistent passes here.
+   * Reads the index, the first block and the last one, with at most four reads.
    *
+   * @param mayReadWhole is asked if the index has no checksum, so that only the whole file can
+   *     check it
    * @throws StoreException if they are damaged
    */
-  public static SegmentSummary read(String name, long fileBytes, SegmentReader.Source source) {
+  public static SegmentSummary read(
+      String name, long fileBytes, SegmentReader.Source source, BooleanSupplier mayReadWhole) {
     demand(
         fileBytes >= SegmentIndex.HEAD_BYTES + SegmentIndex.FOOTER_BYTES
             && fileBytes <= Integer.MAX_VALUE);
@@ -70,7 +73,13 @@ public record SegmentSummary(Segment segment, boolean hasKeys) {
     if (index.blocks > 0) {
       addRecords(segment, index, file);
     }
-    return new SegmentSummary(segment.build(), index.keys > 0);
+    boolean isIndexChecked = index.hasChecksum();
+    if (!isIndexChecked && mayReadWhole.getAsBoolean()) {
+      IndexCheck.Verdict verdict = new IndexCheck(segment.build(), index, file).run();
+      demand(verdict != IndexCheck.Verdict.WRONG);
+      isIndexChecked = verdict == IndexCheck.Verdict.RIGHT;
+    }
+    return new SegmentSummary(segment.build(), index.keys > 0, isIndexChecked);
   }
 
   private static void addRecords(
@@ -94,9 +103,7 @@ public record SegmentSummary(Segment segment, boolean hasKeys) {
             IntStream.range(0, index.blocks).mapToLong(index::highestTimeMs).max().orElseThrow())
         .setBytes(
             index.bytesBefore(lastBlock)
-                + tail.stream()
-                    .mapToLong(batch -> batch.bytes().length() + LoggedBatch.OVERHEAD_BYTES)
-                    .sum());
+                + tail.stream().mapToLong(SegmentReader.Batch::countedBytes).sum());
   }
 
   /** The checksum that the file had before its index. A later read of the whole file checks it. */

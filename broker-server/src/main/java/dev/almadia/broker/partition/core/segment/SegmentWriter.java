@@ -34,6 +34,7 @@ public final class SegmentWriter {
   private int keyedRecords;
   private boolean isIndexed;
   private boolean hasAborted;
+  private boolean hasIndexChecksum;
   private long firstMarker = Long.MAX_VALUE;
   private long bytesBeforeBlock;
   private long blockTimeMs = Long.MIN_VALUE;
@@ -48,6 +49,11 @@ public final class SegmentWriter {
     this.file = file;
     this.blockBytes = blockBytes;
     this.keys = indexesKeys ? new KeyTable() : null;
+  }
+
+  /** Gives the index a checksum of its own. Needs the feature "index-checksums". */
+  public void addIndexChecksum() {
+    hasIndexChecksum = true;
   }
 
   /**
@@ -142,13 +148,20 @@ public final class SegmentWriter {
     byte[] rows = blockRows.toByteArray();
     ByteBuffer index =
         ByteBuffer.allocate(
-            SegmentIndex.HEAD_BYTES + rows.length + pageRows.length + SegmentIndex.FOOTER_BYTES);
+            SegmentIndex.HEAD_BYTES
+                + rows.length
+                + pageRows.length
+                + SegmentIndex.CHECKSUM_BYTES
+                + SegmentIndex.FOOTER_BYTES);
     index
         .putInt(blocks)
         .putInt(segment.getKeys().getKeys())
         .putInt(keysPosition)
         .put(rows)
         .put(pageRows);
+    if (hasIndexChecksum) {
+      index.putInt(new ByteSlice(index.array(), 0, index.position()).crc32c());
+    }
     index.putInt(position).putInt(SegmentIndex.VERSION).putInt(SegmentIndex.MAGIC);
     ByteSlice written = write(index);
     return segment

@@ -13,6 +13,7 @@ import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.StoredBatch;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -24,6 +25,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Segments in memory, against a list of their records. */
@@ -48,6 +50,11 @@ class SegmentFormatTest {
 
   /** Batches of up to nine records, with gaps between them. */
   private static Made make(Random random, long firstOffset, int batches, int keys) {
+    return make(random, firstOffset, batches, keys, false);
+  }
+
+  private static Made make(
+      Random random, long firstOffset, int batches, int keys, boolean hasIndexChecksum) {
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     SegmentWriter writer =
         new SegmentWriter(
@@ -78,6 +85,9 @@ class SegmentFormatTest {
       stored.setCrc32C(ByteSlice.of(stored.getRecords().toByteArray()).crc32c());
       writer.add(ByteSlice.of(stored.build().toByteArray()), false);
     }
+    if (hasIndexChecksum) {
+      writer.addIndexChecksum();
+    }
     Segment segment = writer.finish().setName("1-0-0").setFirstOffset(firstOffset).build();
     return new Made(all, segment, file.toByteArray());
   }
@@ -97,11 +107,15 @@ class SegmentFormatTest {
   }
 
   private static Segment summaryOf(byte[] file) {
+    return summaryOf(file, false).segment();
+  }
+
+  private static SegmentSummary summaryOf(byte[] file, boolean mayReadWhole) {
     return SegmentSummary.read(
-            "1-0-0",
-            file.length,
-            (at, length) -> Arrays.copyOfRange(file, (int) at, (int) at + length))
-        .segment();
+        "1-0-0",
+        file.length,
+        (at, length) -> Arrays.copyOfRange(file, (int) at, (int) at + length),
+        () -> mayReadWhole);
   }
 
   @ParameterizedTest
@@ -116,6 +130,48 @@ class SegmentFormatTest {
     Segment.Builder listed = made.segment.toBuilder().clearKeys().clearRecords().setUploaded(true);
     assertThat(summary.toBuilder().clearRecords().clearFirstOffset().build())
         .isEqualTo((batches == 0 ? listed.clearHighestTimestampMs() : listed).build());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 150, 50_000})
+  void onlyAnIndexWithoutChecksumNeedsTheWholeFileForItsCheck(int batches) {
+    Made older = make(new Random(batches), 0, batches, 600, false);
+    Made newer = make(new Random(batches), 0, batches, 600, true);
+
+    assertThat(summaryOf(older.file, false).isIndexChecked()).isFalse();
+    assertThat(summaryOf(older.file, true).isIndexChecked()).isTrue();
+    assertThat(summaryOf(newer.file, false).isIndexChecked()).isTrue();
+    assertThat(summaryOf(newer.file).getCrc32C()).isEqualTo(newer.segment.getCrc32C());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0,false", "1,false", "60,false", "0,true", "1,true", "60,true"})
+  void aSummaryRefusesEveryFlippedBitOfTheIndex(int batches, boolean hasIndexChecksum) {
+    Made made = make(new Random(1), 0, batches, 600, hasIndexChecksum);
+    int indexStart = made.file.length - made.segment.getIndexBytes();
+
+    for (int bit = indexStart * Byte.SIZE; bit < made.file.length * Byte.SIZE; bit++) {
+      byte[] file = made.file.clone();
+      file[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
+      assertThatThrownBy(() -> summaryOf(file, !hasIndexChecksum), "bit %d", bit)
+          .isInstanceOf(StoreException.class);
+    }
+  }
+
+  @Test
+  void aDamagedInnerBlockOrPageIsNotTakenForADamagedIndex() {
+    Made made = make(new Random(1), 0, 60, 600);
+    SegmentIndex index = made.reader().index();
+    IntStream innerBlocks = IntStream.range(index.position(1), index.position(index.blocks - 1));
+    IntStream pages =
+        IntStream.range(index.position(index.blocks), made.file.length - index.memoryBytes());
+    var expected = new SegmentSummary(summaryOf(made.file), true, false);
+
+    for (int at : IntStream.concat(innerBlocks, pages).toArray()) {
+      byte[] file = made.file.clone();
+      file[at] ^= (byte) (1 << at % Byte.SIZE);
+      assertThat(summaryOf(file, true)).as("byte %d", at).isEqualTo(expected);
+    }
   }
 
   @Test
@@ -273,5 +329,20 @@ class SegmentFormatTest {
     // Replicas of different versions make the same file from their logs.
     assertThat(List.of(segment.getFileBytes(), segment.getCrc32C()))
         .containsExactly(18_133, 2_115_238_135);
+  }
+
+  @Test
+  void theChecksumOfTheIndexIsAllThatLevel3Adds() {
+    Made older = make(new Random(1), 7, 100, 300, false);
+    int indexStart = older.file.length - older.segment.getIndexBytes();
+    int footerStart = older.file.length - SegmentIndex.FOOTER_BYTES;
+
+    assertThat(make(new Random(1), 7, 100, 300, true).file)
+        .isEqualTo(
+            ByteBuffer.allocate(older.file.length + Integer.BYTES)
+                .put(older.file, 0, footerStart)
+                .putInt(ByteSlice.of(older.file).part(indexStart, footerStart).crc32c())
+                .put(older.file, footerStart, SegmentIndex.FOOTER_BYTES)
+                .array());
   }
 }
