@@ -16,6 +16,7 @@ import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.Pins;
+import dev.almadia.broker.partition.tier.RestoreWarning;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.partition.tier.SavedPartition;
 import dev.almadia.broker.routing.Async;
@@ -37,6 +38,7 @@ import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -75,7 +77,7 @@ public final class TopicRestores {
     }
   }
 
-  private record Planned(Pins.Pin pin, RestoredTopic report, boolean hasUncheckedIndex) {}
+  private record Planned(Pins.Pin pin, RestoredTopic report, Set<RestoreWarning> warnings) {}
 
   public TopicRestores(ControlParts parts) {
     this.context = parts.context();
@@ -244,9 +246,9 @@ public final class TopicRestores {
         .thenApply(
             all -> {
               all.forEach(one -> add(one.report, report));
-              if (all.stream().anyMatch(Planned::hasUncheckedIndex)) {
-                report.addWarnings(SavedPartition.uncheckedIndexWarning(report.getTopic()));
-              }
+              report.addAllWarnings(
+                  RestoreWarning.sentences(
+                      report.getTopic(), all.stream().flatMap(one -> one.warnings.stream())));
               report.addAllHistories(
                   cluster.histories(all.stream().map(one -> one.report.getHistoriesList())));
               Pins pins =
@@ -271,9 +273,7 @@ public final class TopicRestores {
                     SavedPartition one = cluster.partition(store, saved, number);
                     some.add(
                         new Planned(
-                            Pins.Pin.of(one),
-                            one.report(number, limits, nowMs),
-                            one.hasUncheckedIndex()));
+                            Pins.Pin.of(one), one.report(number, limits, nowMs), one.warnings()));
                   }
                   return some;
                 });

@@ -5,6 +5,7 @@ import dev.almadia.broker.backup.RegistryObjects;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.tier.Backups;
+import dev.almadia.broker.partition.tier.RestoreWarning;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.partition.tier.SavedPartition;
 import dev.almadia.broker.schema.core.ParsedSchemas;
@@ -24,7 +25,9 @@ import dev.almadia.v1.Record;
 import dev.almadia.v1.RestoreGap;
 import dev.almadia.v1.RestoredTopic;
 import dev.almadia.v1.StoreHistory;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -136,6 +139,7 @@ final class BucketReader {
               (matches(filter, read.record()) && range.times().contains(read.timestampMs()))
                   ? sink.write(name(), read)
                   : sink.wantsMore();
+      Set<RestoreWarning> warnings = EnumSet.noneOf(RestoreWarning.class);
       for (int number : numbers) {
         if (!sink.wantsMore() || !sink.flush()) {
           break;
@@ -148,14 +152,15 @@ final class BucketReader {
         if (saved.origin() == SavedPartition.Origin.REBUILT) {
           report.addRebuiltPartitions(number);
         }
-        if (saved.hasUncheckedIndex() && report.getWarningsCount() == 0) {
-          report.addWarnings(SavedPartition.uncheckedIndexWarning(name()));
-        }
+        warnings.addAll(saved.warnings());
         if (!gaps.isEmpty()) {
           report.addIncompletePartitions(number).addAllGaps(SavedPartition.shortened(number, gaps));
         }
       }
-      return report.addAllHistories(histories).build();
+      return report
+          .addAllHistories(histories)
+          .addAllWarnings(RestoreWarning.sentences(name(), warnings.stream()))
+          .build();
     }
 
     private List<StoreHistory> joined(List<StoreHistory> known, SavedPartition partition) {

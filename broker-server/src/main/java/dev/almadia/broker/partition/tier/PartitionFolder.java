@@ -20,6 +20,7 @@ import dev.almadia.v1.RestoreGap;
 import dev.almadia.v1.StoreHistory;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -45,7 +46,10 @@ final class PartitionFolder {
 
   private final Map<String, Map<String, Item>> listings = new HashMap<>();
   private final List<RestoreGap> gaps = new ArrayList<>();
-  private boolean hasUncheckedIndex;
+  private final Set<RestoreWarning> warnings = EnumSet.noneOf(RestoreWarning.class);
+
+  /** The object of a segment that a list does not show as uploaded. */
+  private record Unlisted(String name, Stamp stamp, Item item) {}
 
   PartitionFolder(
       ObjectStore store, ObjectKeys keys, long raftGroupId, LongPredicate mayReadWhole) {
@@ -95,6 +99,10 @@ final class PartitionFolder {
             ? Origin.REBUILT
             : numbered.size() == 1 && isNewest(manifest, manifests) ? Origin.NEWEST : Origin.CHOSEN;
     Set<String> lost = checkObjects(manifest.list());
+    // With several histories, later records are expected, and the report names the histories.
+    if (intact != null && numbered.size() == 1 && hasRecordsAfter(manifest.list())) {
+      warnings.add(RestoreWarning.UNLISTED_RECORDS);
+    }
     if (manifest.list().mayRestoreWithoutKeys()) {
       doubt(0, "may lack keys, because compaction had used records that were not uploaded");
     }
@@ -106,7 +114,7 @@ final class PartitionFolder {
               .setLastWriteMs(one.map(some -> some.head().writtenMs()).orElse(0L))
               .build());
     }
-    return new SavedPartition(manifest, origin, lost, gaps, found, hasUncheckedIndex);
+    return new SavedPartition(manifest, origin, lost, gaps, found, warnings);
   }
 
   /** Version 0.3.0 does not see the second copy of a manifest. */
@@ -197,7 +205,9 @@ final class PartitionFolder {
     List<RebuiltList.Found> objects =
         objectsAfter(
             base, tip == null ? Lineage.NONE : tip.head().parsed().epoch(), others, damaged);
-    hasUncheckedIndex = objects.stream().anyMatch(one -> !one.summary().isIndexChecked());
+    if (objects.stream().anyMatch(one -> !one.summary().isIndexChecked())) {
+      warnings.add(RestoreWarning.UNCHECKED_INDEX);
+    }
     RebuiltList rebuilt =
         RebuiltList.of(
             base,
@@ -238,18 +248,13 @@ final class PartitionFolder {
    */
   private List<RebuiltList.Found> objectsAfter(
       SegmentList base, int epoch, List<SegmentList> others, List<String> damaged) {
-    Set<String> waiting =
-        namesOf(base.segments().subList(base.uploadedCount(), base.segments().size()));
+    Set<String> waiting = waitingIn(base);
     Set<String> ofOthers = new HashSet<>();
     others.forEach(other -> ofOthers.addAll(namesOf(other.segments())));
     List<RebuiltList.Found> found = new ArrayList<>();
-    for (Map.Entry<String, Item> object : listing(keys.folder(raftGroupId)).entrySet()) {
-      Item item = object.getValue();
-      Stamp stamp = item.name().endsWith(ObjectKeys.SEGMENT) ? Stamp.of(item.name()) : null;
-      String name = item.name().replace(ObjectKeys.SEGMENT, "");
-      if (stamp == null || (stamp.version() < base.version() && !waiting.contains(name))) {
-        continue;
-      }
+    for (Unlisted object : uploadedAfter(base)) {
+      Stamp stamp = object.stamp;
+      String name = object.name;
       if (found.size() + base.uploadedCount() >= SegmentList.SEGMENTS_MAX) {
         damaged.add("its folder has more objects than a partition can list");
         break;
@@ -261,12 +266,37 @@ final class PartitionFolder {
                   : stamp.epoch() != epoch
                       && others.stream()
                           .anyMatch(one -> one.lineage().indexOf(stamp.epoch()) >= 0));
-      SegmentSummary summary = summaryOf(object.getKey(), name, item.bytes(), damaged);
+      SegmentSummary summary = summaryOf(object, mayReadWhole, damaged);
       if (summary != null) {
-        found.add(new RebuiltList.Found(summary, stamp, item.writtenMs(), isOfOther));
+        found.add(new RebuiltList.Found(summary, stamp, object.item.writtenMs(), isOfOther));
       }
     }
     return found;
+  }
+
+  /** Their manifest is not written yet, or was deleted. The store does not show which. */
+  private boolean hasRecordsAfter(SegmentList list) {
+    return uploadedAfter(list).stream()
+        .map(object -> summaryOf(object, bytes -> false, new ArrayList<>()))
+        .anyMatch(
+            one -> one != null && one.segment().getEndOffset() > TieringRules.restoredEnd(list));
+  }
+
+  private List<Unlisted> uploadedAfter(SegmentList list) {
+    Set<String> waiting = waitingIn(list);
+    List<Unlisted> later = new ArrayList<>();
+    for (Item item : listing(keys.folder(raftGroupId)).values()) {
+      Stamp stamp = item.name().endsWith(ObjectKeys.SEGMENT) ? Stamp.of(item.name()) : null;
+      String name = item.name().replace(ObjectKeys.SEGMENT, "");
+      if (stamp != null && (stamp.version() >= list.version() || waiting.contains(name))) {
+        later.add(new Unlisted(name, stamp, item));
+      }
+    }
+    return later;
+  }
+
+  private static Set<String> waitingIn(SegmentList list) {
+    return namesOf(list.segments().subList(list.uploadedCount(), list.segments().size()));
   }
 
   private static Set<String> namesOf(List<Segment> segments) {
@@ -274,13 +304,15 @@ final class PartitionFolder {
   }
 
   private @Nullable SegmentSummary summaryOf(
-      String key, String name, long bytes, List<String> damaged) {
+      Unlisted object, LongPredicate readsWhole, List<String> damaged) {
+    String key = keys.folder(raftGroupId) + object.item.name();
+    long bytes = object.item.bytes();
     try {
       return SegmentSummary.read(
-          name,
+          object.name,
           bytes,
           (position, length) -> store.get(key, position, length),
-          () -> mayReadWhole.test(bytes));
+          () -> readsWhole.test(bytes));
     } catch (StoreException e) {
       damaged.add("the object " + key + " cannot be read: " + e.getMessage());
     } catch (ObjectStoreException e) {

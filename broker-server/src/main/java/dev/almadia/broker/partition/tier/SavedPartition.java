@@ -22,7 +22,6 @@ import java.util.stream.Stream;
  * @param manifest without a key if it has none, or if its list was rebuilt
  * @param lost the names of its segments whose objects are missing or have a wrong size
  * @param gaps without the partition's number
- * @param hasUncheckedIndex its list was rebuilt from an index that could not be checked
  */
 public record SavedPartition(
     Manifest manifest,
@@ -30,7 +29,7 @@ public record SavedPartition(
     Set<String> lost,
     List<RestoreGap> gaps,
     List<StoreHistory> histories,
-    boolean hasUncheckedIndex) {
+    Set<RestoreWarning> warnings) {
 
   /** A report names this many gaps of a partition, and then one range with all others. */
   private static final int GAPS_MAX = 20;
@@ -64,15 +63,7 @@ public record SavedPartition(
         lost,
         Stream.concat(gaps.stream(), Stream.of(doubt(0, message))).toList(),
         histories,
-        hasUncheckedIndex);
-  }
-
-  /** The warning for a topic of which a partition {@link #hasUncheckedIndex}. */
-  public static String uncheckedIndexWarning(String topic) {
-    return "topic '"
-        + topic
-        + "' has older segments whose indexes could not be checked without their manifest;"
-        + " a damaged index can hide records, so put the manifest back if you can";
+        warnings);
   }
 
   /** What a restore brings back, and what the new topic's retention removes of it. */

@@ -174,6 +174,24 @@ class SavedClusterTest {
   }
 
   @Test
+  void theRecordsOfADeletedManifestAreLeftOutWithAWarning() {
+    Writer writer = started(1);
+    writer.upload(10);
+    delete(writer.upload(10));
+
+    assertThat(ends(1)).containsExactly(10L);
+    assertThat(saved(1).warnings()).containsExactly(RestoreWarning.UNLISTED_RECORDS);
+  }
+
+  @Test
+  void anUnlistedRewriteGivesNoWarning() {
+    started(1).upload(10);
+    segment("1-2-0", 5, 10, true);
+
+    assertThat(saved(1).warnings()).isEmpty();
+  }
+
+  @Test
   void lostNeighboursMakeOneGap() {
     Writer writer = started(1);
     List.of(10, 10, 10, 10).forEach(writer::upload);
