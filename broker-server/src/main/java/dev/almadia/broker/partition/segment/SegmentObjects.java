@@ -28,8 +28,11 @@ final class SegmentObjects {
   private final SegmentWork work;
   private final Bucket bucket;
 
-  /** The reads of whole objects that are running, by key. */
-  private final Map<String, CompletableFuture<Boolean>> reading = new HashMap<>();
+  /** A restored partition reads the objects of its source, and notes their loss by itself. */
+  private record Read(long raftGroupId, String key) {}
+
+  /** The reads of whole objects that are running. */
+  private final Map<Read, CompletableFuture<Boolean>> reading = new HashMap<>();
 
   /** Until when each confirmed object counts as just seen; the oldest is first. */
   private final Map<String, Deadline> seen = new LinkedHashMap<>();
@@ -113,7 +116,8 @@ final class SegmentObjects {
    */
   CompletableFuture<Boolean> check(Partition partition, Segment segment) {
     String key = bucket.keys().objectOf(partition.raftGroupId(), segment);
-    CompletableFuture<Boolean> running = reading.get(key);
+    Read read = new Read(partition.raftGroupId(), key);
+    CompletableFuture<Boolean> running = reading.get(read);
     if (running != null) {
       return running;
     }
@@ -122,12 +126,12 @@ final class SegmentObjects {
         noting(partition, segment, bucket.run(Lane.CHECKS, store -> readWhole(store, key, segment)))
             .whenComplete(
                 (intact, thrown) -> {
-                  var unused = reading.remove(key);
+                  var unused = reading.remove(read);
                   if (Boolean.TRUE.equals(intact)) {
                     partition.segments().lostObjects().remove(segment);
                   }
                 });
-    reading.put(key, isIntact);
+    reading.put(read, isIntact);
     return isIntact;
   }
 
