@@ -27,7 +27,7 @@ public final class GoAwayNotifier {
 
   /** The going_away message to send now; null if none is due. Called a few times a second. */
   public @Nullable GoingAway turn() {
-    // A stop sets both. In the other order, one that begins between the reads looks like a drain.
+    // A stopping broker is leaving too. Read this first, or a stop could be announced as a drain.
     boolean isLeaving = broker.isLeaving();
     if (broker.isShuttingDown()) {
       if (saidStopping) {

@@ -89,7 +89,7 @@ public final class QueueRules {
         resourceOf(group, topic),
         "compaction of topic '%s' removes %s of queue group '%s' once its key has a newer record"
             .formatted(topic, loss, group),
-        "to keep every record: almadia topics alter " + topic + " --config compaction=off");
+        "to stop that: almadia topics alter " + topic + " --config compaction=off");
   }
 
   private static void check(FindingList found, String group, QueueInfo queue, long nowMs) {
