@@ -446,18 +446,20 @@ class RestorePartitionRequest(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., validate_only: bool = ...) -> None: ...
 
 class RestorePartitionResponse(_message.Message):
-    __slots__ = ["broker_ids", "end_offset", "queue_groups", "restored", "rewound_groups"]
+    __slots__ = ["broker_ids", "end_offset", "queue_groups", "restored", "rewound_groups", "warnings"]
     BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
     END_OFFSET_FIELD_NUMBER: _ClassVar[int]
     QUEUE_GROUPS_FIELD_NUMBER: _ClassVar[int]
     RESTORED_FIELD_NUMBER: _ClassVar[int]
     REWOUND_GROUPS_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     broker_ids: _containers.RepeatedScalarFieldContainer[int]
     end_offset: int
     queue_groups: int
     restored: _topic_service_pb2.RestoredTopic
     rewound_groups: int
-    def __init__(self, restored: _Optional[_Union[_topic_service_pb2.RestoredTopic, _Mapping]] = ..., end_offset: _Optional[int] = ..., broker_ids: _Optional[_Iterable[int]] = ..., rewound_groups: _Optional[int] = ..., queue_groups: _Optional[int] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, restored: _Optional[_Union[_topic_service_pb2.RestoredTopic, _Mapping]] = ..., end_offset: _Optional[int] = ..., broker_ids: _Optional[_Iterable[int]] = ..., rewound_groups: _Optional[int] = ..., queue_groups: _Optional[int] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ServerLimits(_message.Message):
     __slots__ = ["max_batch_bytes", "max_calls_per_connection", "max_message_bytes", "max_partitions", "max_record_bytes"]

@@ -151,10 +151,12 @@ class PromoteTopicsRequest(_message.Message):
     def __init__(self, mirror: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., all: bool = ..., force: bool = ..., skip_offsets: _Optional[int] = ..., wait_ms: _Optional[int] = ...) -> None: ...
 
 class PromoteTopicsResponse(_message.Message):
-    __slots__ = ["topics"]
+    __slots__ = ["topics", "warnings"]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     topics: _containers.RepeatedCompositeFieldContainer[MirrorTopic]
-    def __init__(self, topics: _Optional[_Iterable[_Union[MirrorTopic, _Mapping]]] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, topics: _Optional[_Iterable[_Union[MirrorTopic, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class UpdateMirrorRequest(_message.Message):
     __slots__ = ["adopt", "mirror"]

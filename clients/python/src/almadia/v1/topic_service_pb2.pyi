@@ -352,7 +352,7 @@ class RestoreClusterRequest(_message.Message):
     def __init__(self, cluster_id: _Optional[str] = ..., validate_only: bool = ..., history: _Optional[int] = ..., config: _Optional[_Union[TopicConfig, _Mapping]] = ...) -> None: ...
 
 class RestoreClusterResponse(_message.Message):
-    __slots__ = ["catalog_time_ms", "groups", "histories", "history", "problems", "queue_groups", "schemas", "security_was_enforced", "topics"]
+    __slots__ = ["catalog_time_ms", "groups", "histories", "history", "problems", "queue_groups", "schemas", "security_was_enforced", "topics", "warnings"]
     CATALOG_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     GROUPS_FIELD_NUMBER: _ClassVar[int]
     HISTORIES_FIELD_NUMBER: _ClassVar[int]
@@ -362,6 +362,7 @@ class RestoreClusterResponse(_message.Message):
     SCHEMAS_FIELD_NUMBER: _ClassVar[int]
     SECURITY_WAS_ENFORCED_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     catalog_time_ms: int
     groups: int
     histories: _containers.RepeatedCompositeFieldContainer[StoreHistory]
@@ -371,7 +372,8 @@ class RestoreClusterResponse(_message.Message):
     schemas: int
     security_was_enforced: bool
     topics: _containers.RepeatedCompositeFieldContainer[RestoredTopic]
-    def __init__(self, catalog_time_ms: _Optional[int] = ..., topics: _Optional[_Iterable[_Union[RestoredTopic, _Mapping]]] = ..., groups: _Optional[int] = ..., security_was_enforced: bool = ..., queue_groups: _Optional[int] = ..., schemas: _Optional[int] = ..., problems: _Optional[_Iterable[str]] = ..., history: _Optional[int] = ..., histories: _Optional[_Iterable[_Union[StoreHistory, _Mapping]]] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, catalog_time_ms: _Optional[int] = ..., topics: _Optional[_Iterable[_Union[RestoredTopic, _Mapping]]] = ..., groups: _Optional[int] = ..., security_was_enforced: bool = ..., queue_groups: _Optional[int] = ..., schemas: _Optional[int] = ..., problems: _Optional[_Iterable[str]] = ..., history: _Optional[int] = ..., histories: _Optional[_Iterable[_Union[StoreHistory, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class RestoreGap(_message.Message):
     __slots__ = ["from_offset", "message", "partition", "to_offset"]

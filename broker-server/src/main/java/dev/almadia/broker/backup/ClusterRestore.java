@@ -29,6 +29,7 @@ import dev.almadia.broker.schema.SchemaLog;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.internal.v1.Catalog;
 import dev.almadia.internal.v1.CatalogGroup;
 import dev.almadia.internal.v1.CatalogTopic;
@@ -48,6 +49,7 @@ import dev.almadia.v1.Position;
 import dev.almadia.v1.RestoreClusterRequest;
 import dev.almadia.v1.RestoreClusterResponse;
 import dev.almadia.v1.RestoreSource;
+import dev.almadia.v1.RestoredTopic;
 import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.StoreHistory;
 import dev.almadia.v1.TopicServiceGrpc;
@@ -161,7 +163,8 @@ public final class ClusterRestore {
               ok ->
                   RestoreClusterResponse.newBuilder()
                       .setCatalogTimeMs(catalog.getTimeMs())
-                      .addAllTopics(plans.stream().map(TopicRestores.Plan::report).toList())
+                      .addAllTopics(reports())
+                      .addAllWarnings(TopicWarnings.ofRestore(reports()))
                       .addAllProblems(problems)
                       .addAllProblems(registry.problems())
                       .setSchemas(registry.newSchemas())
@@ -173,6 +176,10 @@ public final class ClusterRestore {
                           catalog.getAccess().getMode() == SecurityMode.SECURITY_MODE_ENFORCED
                               && !context.access().isEnforced())
                       .build());
+    }
+
+    private List<RestoredTopic> reports() {
+      return plans.stream().map(TopicRestores.Plan::report).toList();
     }
 
     private List<StoreHistory> histories() {

@@ -17,6 +17,7 @@ import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.partition.tier.SavedPartition;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.internal.v1.Catalog;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.RestorePartition;
@@ -204,7 +205,9 @@ final class PartitionRestore {
                 report
                     .getGapsBuilderList()
                     .forEach(gap -> gap.setPartition(request.getPartition()));
-                response.setRestored(report);
+                response
+                    .setRestored(report)
+                    .addAllWarnings(TopicWarnings.ofRestore(List.of(plan.report())));
               });
     }
 

@@ -193,7 +193,23 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
 
   private CompletableFuture<CreateTopicResponse> startCreation(CreateTopicRequest request) {
     return Async.inCall(
-        restores.plan(request, CallContext.current()), plan -> startCreation(request, plan));
+            restores.plan(request, CallContext.current()), plan -> startCreation(request, plan))
+        .thenApply(TopicServiceImpl::withWarnings);
+  }
+
+  /** Each broker on the way sets the warnings, because a leader of version 0.3.0 returns none. */
+  private static CreateTopicResponse withWarnings(CreateTopicResponse created) {
+    return created.toBuilder()
+        .clearWarnings()
+        .addAllWarnings(TopicWarnings.ofCreation(created.getTopic()))
+        .addAllWarnings(TopicWarnings.ofRestore(List.of(created.getRestored())))
+        .build();
+  }
+
+  private static UpdateTopicResponse withWarnings(
+      UpdateTopicRequest request, UpdateTopicResponse updated) {
+    var warnings = new TopicWarnings(updated.getTopic(), request.getUpdateMask().getPathsList());
+    return updated.toBuilder().clearWarnings().addAllWarnings(warnings.all()).build();
   }
 
   private CompletableFuture<CreateTopicResponse> startCreation(
@@ -217,7 +233,6 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
                       ? CreateTopicResponse.newBuilder()
                       : CreateTopicResponse.newBuilder().setRestored(plan.report()))
                   .setTopic(topic)
-                  .addAllWarnings(TopicWarnings.ofCreation(topic))
                   .build();
             },
             (image, answer) -> shows(image, answer.getTopic())));
@@ -233,11 +248,11 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     boolean needsStore =
         TopicTiering.isOn(request.getTopic().getConfig())
             && CallContext.current().hop() != Hop.FORWARDED;
-    Answers.sendWhenDone(
-        out,
+    CompletableFuture<UpdateTopicResponse> updated =
         needsStore
             ? Async.inCall(restores.checkStore(), ok -> startUpdate(request))
-            : startUpdate(request));
+            : startUpdate(request);
+    Answers.sendWhenDone(out, updated.thenApply(answer -> withWarnings(request, answer)));
   }
 
   private CompletableFuture<UpdateTopicResponse> startUpdate(UpdateTopicRequest request) {
@@ -254,11 +269,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
                       command.hasAddPartitions()
                           ? grown(image, request.getTopic())
                           : updated(image, command);
-                  var warnings = new TopicWarnings(topic, request.getUpdateMask().getPathsList());
-                  return UpdateTopicResponse.newBuilder()
-                      .setTopic(topic)
-                      .addAllWarnings(warnings.all())
-                      .build();
+                  return UpdateTopicResponse.newBuilder().setTopic(topic).build();
                 },
                 (image, changed) -> shows(image, changed.getTopic())));
     boolean isAsked = request.getValidateOnly() && TopicCommands.changesRetention(request);

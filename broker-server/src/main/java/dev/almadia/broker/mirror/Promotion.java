@@ -11,6 +11,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.PromotionGate;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.MirrorOrigin;
 import dev.almadia.v1.MirrorTopic;
@@ -235,6 +236,7 @@ final class Promotion {
             done.complete(
                 PromoteTopicsResponse.newBuilder()
                     .addAllTopics(topics)
+                    .addAllWarnings(TopicWarnings.ofPromotion(request.getForce()))
                     .addAllTopics(request.getAll() ? sync.skipped() : List.of())
                     .build());
           } else {

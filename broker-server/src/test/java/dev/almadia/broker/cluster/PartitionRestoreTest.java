@@ -262,6 +262,7 @@ class PartitionRestoreTest {
         .extracting("endOffset", "rewoundGroups", "queueGroups")
         .containsExactly(3L, 0, 1);
     assertThat(planned.getRestored().getRecords()).isEqualTo(3);
+    assertThat(planned.getWarningsList()).anyMatch(warning -> warning.contains("stored again"));
 
     // A partition that has uploaded nothing goes on empty, and the answer says so.
     var empty = RestorePartitionRequest.newBuilder().setTopic("unwritten").build();

@@ -8,6 +8,7 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.v1.MirrorPartition;
 import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.PromoteTopicsRequest;
@@ -106,8 +107,7 @@ final class PromoteCommand extends MirrorCommand {
       if (done.isEmpty()) {
         console.say("the mirror has no topics");
       } else {
-        console.say(
-            "a mirror copies no sequences or record ids, so a resend across the move is stored again");
+        console.say(TopicWarnings.PROMOTED_RESENDS);
       }
       return done.stream().allMatch(MirrorView::isPromoted) ? ExitCode.OK : ExitCode.PARTLY_DONE;
     }

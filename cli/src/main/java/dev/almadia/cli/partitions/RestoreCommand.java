@@ -8,6 +8,7 @@ import dev.almadia.cli.common.PartitionName;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.RestoredTopics;
 import dev.almadia.client.Admin;
+import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.v1.RestorePartitionRequest;
 import dev.almadia.v1.RestorePartitionResponse;
 import dev.almadia.v1.RestoredTopic;
@@ -104,7 +105,7 @@ final class RestoreCommand extends AdminCommand {
     }
     console.say(
         "the partition forgets sequences and record ids; producers with an id of their own must be opened again");
-    console.say(RestoredTopics.TORN_TRANSACTIONS);
+    console.say(TopicWarnings.RESTORED_TRANSACTIONS);
     return RestoredTopics.exitCode(restored, console);
   }
 }

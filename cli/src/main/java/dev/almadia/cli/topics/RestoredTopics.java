@@ -6,6 +6,7 @@ import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.v1.RestoreGap;
 import dev.almadia.v1.RestoredTopic;
 import dev.almadia.v1.StoreHistory;
@@ -20,10 +21,6 @@ public final class RestoredTopics {
   /** The help text of {@code --history}. */
   public static final String HISTORY_HELP =
       "Which history to read, if data directories were put back or cloned (default 1)";
-
-  /** Holds for every kind of restore. */
-  public static final String TORN_TRANSACTIONS =
-      "a restored partition ends at its own last upload, so a transaction may come back in part";
 
   private static final int PAUSE_SECONDS = 10;
   private static final int PARTITIONS_SHOWN_MAX = 20;
@@ -135,10 +132,7 @@ public final class RestoredTopics {
       console.say(
           "keep the source in the object store until 'almadia topics describe' shows nothing left to copy");
     }
-    if (topics.stream().anyMatch(topic -> topic.getBytes() > 0)) {
-      console.say(TORN_TRANSACTIONS);
-      console.say("a restore forgets sequences and record ids, so a resend is stored again");
-    }
+    TopicWarnings.ofRestore(topics).forEach(console::say);
     boolean unused = sayRetention(topics, isCreated, console);
     int exitCode = exitCode(topics, console);
     if (topics.stream().anyMatch(RestoredTopics::hasLostObject)) {

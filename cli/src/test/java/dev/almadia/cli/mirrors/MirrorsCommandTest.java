@@ -161,7 +161,8 @@ class MirrorsCommandTest {
     List<String> topics = List.of("app-in", "app-state");
     topics.forEach(topic -> source.out("topics create " + topic + " --partitions 1"));
     target.out("mirrors create app --topics app-* --from " + source.kafka);
-    target.out("mirrors promote app app-in --force --yes");
+    assertThat(target.out("mirrors promote app app-in --force --yes -o json"))
+        .contains("stored again", "a transaction incomplete");
     target.out("mirrors promote app app-state --force --skip 1 --yes");
     for (String topic : topics) {
       target.write(topic, "k:new");

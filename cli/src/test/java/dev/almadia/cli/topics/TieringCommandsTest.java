@@ -12,6 +12,7 @@ import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.StoreAddress;
 import java.nio.file.Path;
+import java.util.List;
 import org.assertj.core.util.Files;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -163,6 +164,19 @@ class TieringCommandsTest {
 
     gone.writeSegment("1-2-0", 3, "", -1);
     assertThat(read("older", "start:end")).isEqualTo("0,1,2,3,4,5,6,7,8,");
+  }
+
+  @Test
+  void theResponseOfARestoreWarnsOfTransactionsAndResends() {
+    GoneCluster.write(OBJECTS, "warned", -1);
+
+    for (String restore :
+        List.of(
+            "cluster restore --from warned", "topics create warned --restore-from warned/warned")) {
+      assertThat(out(restore + " --dry-run -o json"))
+          .containsOnlyOnce("come back in part")
+          .containsOnlyOnce("stored again");
+    }
   }
 
   @Test

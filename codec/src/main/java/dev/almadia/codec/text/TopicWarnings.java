@@ -2,6 +2,7 @@
 package dev.almadia.codec.text;
 
 import dev.almadia.v1.Compaction;
+import dev.almadia.v1.RestoredTopic;
 import dev.almadia.v1.SchemaCheck;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
@@ -16,11 +17,32 @@ import java.util.List;
  * @param paths the paths of the update's mask
  */
 public record TopicWarnings(Topic topic, List<String> paths) {
+  public static final String RESTORED_TRANSACTIONS =
+      "a restored partition ends at its own last upload, so a transaction may come back in part";
+  public static final String PROMOTED_RESENDS =
+      "a mirror copies no sequences or record ids, so a resend across the move is stored again";
+
   private static final String WHOLE_CONFIG = "config";
 
   /** The warnings of a new topic. */
   public static List<String> ofCreation(Topic topic) {
     return new TopicWarnings(topic, List.of(WHOLE_CONFIG)).all();
+  }
+
+  /** The warnings of a restore; none if it brings back no records. */
+  public static List<String> ofRestore(List<RestoredTopic> topics) {
+    return topics.stream().anyMatch(topic -> topic.getBytes() > 0)
+        ? List.of(
+            RESTORED_TRANSACTIONS,
+            "a restore forgets sequences and record ids, so a resend is stored again")
+        : List.of();
+  }
+
+  /** The warnings of a promotion. */
+  public static List<String> ofPromotion(boolean isForced) {
+    return isForced
+        ? List.of(PROMOTED_RESENDS, "a forced promotion can leave a transaction incomplete")
+        : List.of(PROMOTED_RESENDS);
   }
 
   /** All warnings. None names a queue group, which the caller may not be allowed to see. */
