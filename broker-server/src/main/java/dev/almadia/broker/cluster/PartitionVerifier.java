@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.partition.log.ReplicaDigests;
 import dev.almadia.broker.partition.segment.SegmentJobs;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -29,6 +30,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,9 @@ import org.jspecify.annotations.Nullable;
 final class PartitionVerifier {
   /** A large partition takes minutes to read. */
   private static final long DEADLINE_MINUTES = 30;
+
+  private static final int ATTEMPTS_MAX = 10;
+  private static final long RETRY_MS = 100;
 
   private final BrokerContext context;
   private final Forwarder forwarder;
@@ -61,15 +66,41 @@ final class PartitionVerifier {
       PartitionOfTopic partition, boolean readsObjects) {
     Deadline own = context.deadlineAfter(TimeUnit.MINUTES.toMillis(DEADLINE_MINUTES));
     Deadline asked = Context.current().getDeadline();
-    Run run = new Run(partition, asked == null ? own : asked);
+    return verify(partition, readsObjects, asked == null ? own : asked, 1);
+  }
+
+  private CompletableFuture<VerifyPartitionResponse> verify(
+      PartitionOfTopic partition, boolean readsObjects, Deadline deadline, int attempt) {
+    Supplier<CompletableFuture<VerifyPartitionResponse>> again =
+        () ->
+            Async.pause(context, RETRY_MS)
+                .thenCompose(over -> verify(partition, readsObjects, deadline, attempt + 1));
     return reports
         .ask(partition.partition().replicas(), List.of(partition.partition().raftGroupId()))
         .thenCompose(
             found ->
-                run.compare(found)
+                new Run(partition, deadline)
+                    .compare(found)
                     .thenCompose(
                         logs ->
-                            segments.verify(partition, found, logs, readsObjects, run.deadline)));
+                            attempt < ATTEMPTS_MAX && wasOnlyCut(logs)
+                                ? again.get()
+                                : segments.verify(partition, found, logs, readsObjects, deadline)));
+  }
+
+  /**
+   * Whether a replica has refused the range, because a trim or a roll has cut its log meanwhile.
+   * Another attempt must not hide a difference or damage that this one has found.
+   */
+  private static boolean wasOnlyCut(VerifyPartitionResponse logs) {
+    List<ErrorReason> reasons =
+        logs.getReplicasList().stream()
+            .filter(ReplicaDigest::hasFailure)
+            .map(replica -> Statuses.errorOf(replica.getFailure()).reason())
+            .toList();
+    return reasons.contains(ErrorReason.ERROR_REASON_INVALID_ARGUMENT)
+        && !reasons.contains(ErrorReason.ERROR_REASON_DATA_CORRUPTION)
+        && logs.getFirstDifferenceIndex() == 0;
   }
 
   private final class Run {

@@ -42,11 +42,12 @@ public final class ReplicaDigests {
     }
 
     try {
-      byte[] hash = store.digest(raftGroupId, from, to);
+      // Retention may cut the start of the log while the rest is hashed.
       long firstOffset =
           from == view.firstIndex()
               ? LogTrims.unrolledOffset(view, partitions.get(raftGroupId).segments().list())
               : store.header(raftGroupId, from - 1).nextOffset();
+      byte[] hash = store.digest(raftGroupId, from, to);
       return DigestReplicaResponse.newBuilder()
           .setDigest(HexFormat.of().formatHex(hash))
           .setEntries(to - from + 1)
