@@ -216,7 +216,7 @@ final class PartitionFolder {
     long end = TieringRules.restoredEnd(rebuilt.list());
     if (base.compactedBefore() > 0 || objects.stream().anyMatch(one -> one.summary().hasKeys())) {
       // Compaction leaves holes too, and no object says which tombstones have expired.
-      doubt(0, "is compacted and has lost its manifest, so it may lack keys, or have deleted ones");
+      doubt(0, "is compacted and lacks its manifest, so it may lack keys, or have deleted ones");
     } else {
       for (RebuiltList.Hole hole : rebuilt.holes()) {
         String why = tip == null ? "they were trimmed, or are lost" : "no readable object has them";

@@ -251,6 +251,15 @@ class SavedClusterTest {
   }
 
   @Test
+  void aRebuiltCompactedPartitionStartsAtItsLastKnownTrim() {
+    segment("1-4-0", 4, 6, true);
+    assertThat(saved(1).manifest().list().state().getStartOffset()).isZero();
+
+    damage(KEYS.manifests(GROUP) + "9-2-1.manifest");
+    assertThat(saved(1).manifest().list().state().getStartOffset()).isEqualTo(2);
+  }
+
+  @Test
   void aRebuiltListFollowsTheLastWrittenOfTwoHistories() {
     segment("1-0-0-1", 0, 10, false);
     segment("2-2-0-2", 10, 20, false);

@@ -107,10 +107,10 @@ public record RebuiltList(SegmentList list, List<Hole> holes, long forkOffset) {
       if (next.first() > end) {
         holes.add(new Hole(end, next.first()));
       }
+      // Compaction leaves a gap before the first record too. That is no sign of a trim.
+      boolean takesGap = !segments.isEmpty() || (next.summary.hasKeys() && next.first() > end);
       segments.add(
-          segments.isEmpty()
-              ? next.segment()
-              : next.segment().toBuilder().setFirstOffset(end).build());
+          takesGap ? next.segment().toBuilder().setFirstOffset(end).build() : next.segment());
       end = next.end();
     }
     return new RebuiltList(listOf(segments, startOffset, base), holes, forkOffset);
