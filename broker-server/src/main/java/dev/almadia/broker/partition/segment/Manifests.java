@@ -45,6 +45,11 @@ final class Manifests {
     this.inspector = inspector;
   }
 
+  /** Whether the partition has an intact manifest. */
+  boolean isSaved() {
+    return saved != null;
+  }
+
   /** The end of what a restore would bring back. */
   long savedEnd() {
     return saved == null ? 0 : TieringRules.restoredEnd(saved);
@@ -83,12 +88,15 @@ final class Manifests {
     }
     boolean isNeedless =
         saved == null
-            ? list.uploadedCount() == 0
-                && list.state().getStartOffset() == 0
-                && !list.state().hasRestore()
+            ? list.uploadedCount() == 0 && !isTrimmedOrRestored(list)
             : restoresAlike(list, saved);
     described = isNeedless ? list : described;
     return !isNeedless;
+  }
+
+  /** Only a manifest shows that, so such a list needs one before its first upload. */
+  static boolean isTrimmedOrRestored(SegmentList list) {
+    return list.state().getStartOffset() > 0 || list.state().hasRestore();
   }
 
   private static boolean restoresAlike(SegmentList one, SegmentList other) {

@@ -32,6 +32,10 @@ import org.jspecify.annotations.Nullable;
  * <p>It begins with an inspection, because it must know of another history before it writes. It
  * inspects again once in {@code object-keep-ms}, as a part of each sweep, and when the marker was
  * gone.
+ *
+ * <p>A restore without a manifest takes the objects as it finds them. It would adopt a rewrite that
+ * was never listed, and take a trim for a loss. So rewrites, and uploads after a trim or a restore,
+ * wait for a manifest.
  */
 final class PartitionBackup {
   private final SegmentWork work;
@@ -139,7 +143,9 @@ final class PartitionBackup {
       scrubbing.clearProblem();
       scrubbing.start(scrub.run(), bucket.config().keepMs());
     }
-    uploads.advance(TopicTiering.isOn(config));
+    if (manifests.isSaved() || !Manifests.isTrimmedOrRestored(list())) {
+      uploads.advance(TopicTiering.isOn(config));
+    }
   }
 
   /** Lists the folder, and checks the newest manifest. */
@@ -201,6 +207,11 @@ final class PartitionBackup {
   /** Uploads a rewrite of uploaded segments, before it is listed. */
   CompletableFuture<Ok> upload(Segment segment) {
     return (inspectedAfter < 0 ? inspect() : CompletableFuture.completedFuture(Ok.OK))
+        .thenCompose(
+            ok ->
+                manifests.isSaved()
+                    ? CompletableFuture.completedFuture(ok)
+                    : manifestTurns.run(this::describe))
         .thenCompose(ok -> work.objects.upload(partition, segment));
   }
 

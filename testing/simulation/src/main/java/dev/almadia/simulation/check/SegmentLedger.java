@@ -311,6 +311,11 @@ public final class SegmentLedger {
     objects.add(name);
   }
 
+  /** Whether any committed list has named a segment. */
+  public boolean wasListed(String name) {
+    return everListed.contains(name);
+  }
+
   /** The object store has deleted a segment. */
   public void swept(String name) {
     objects.remove(name);

@@ -23,9 +23,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -69,7 +67,7 @@ public final class SimBucket {
   private final ObjectStoreConfig config;
   private final SimClock clock = new SimClock(0, 0);
   private final NavigableMap<String, Stored> objects = new TreeMap<>();
-  private final Map<String, byte[]> rightBytes = new HashMap<>();
+  private final NavigableMap<String, byte[]> rightBytes = new TreeMap<>();
 
   /** The keys whose last change was a fault's. */
   private final NavigableSet<String> harmed = new TreeSet<>();
@@ -199,6 +197,11 @@ public final class SimBucket {
   public boolean isHarmed(String prefix) {
     String next = harmed.ceiling(prefix);
     return next != null && next.startsWith(prefix);
+  }
+
+  /** Whether the real store has ever had a key that begins so. */
+  public boolean wasWritten(String prefix) {
+    return !rightBytes.subMap(prefix, prefix + Character.MAX_VALUE).isEmpty();
   }
 
   /** What a key was first written with. */

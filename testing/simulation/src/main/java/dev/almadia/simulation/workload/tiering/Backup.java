@@ -12,6 +12,7 @@ import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.internal.v1.CheckedObject;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentListState;
+import dev.almadia.simulation.check.SegmentLedger;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimBucket;
 import dev.almadia.simulation.cluster.SimCluster;
@@ -45,6 +46,9 @@ public final class Backup {
   private final Map<Long, String> manifestKeys = new HashMap<>();
   private final Map<Long, SegmentList> manifests = new HashMap<>();
   private String catalogKey = "";
+
+  /** The ledgers know only the first history. */
+  private boolean isFirstHistory = true;
 
   Backup(SimCluster cluster) {
     this.cluster = cluster;
@@ -134,6 +138,24 @@ public final class Backup {
     }
   }
 
+  /** Without a manifest, a restore takes each object that it finds. */
+  void checkUpload(String key) {
+    if (!isFirstHistory) {
+      return;
+    }
+    for (long groupId : groups()) {
+      if (key.startsWith(keys.folder(groupId))
+          && key.endsWith(ObjectKeys.SEGMENT)
+          && !bucket.wasWritten(keys.manifests(groupId))) {
+        SegmentLedger ledger = cluster.world().invariants().segments().of(groupId);
+        if (ledger.adoption().getLast()
+            || !ledger.wasListed(nameOf(key).replace(ObjectKeys.SEGMENT, ""))) {
+          broken("G1", "rewrites and restored segments follow a manifest", key);
+        }
+      }
+    }
+  }
+
   private static boolean isNewer(String key, String other) {
     return other.isEmpty() || ObjectKeys.BY_AGE.compare(nameOf(key), nameOf(other)) > 0;
   }
@@ -188,6 +210,7 @@ public final class Backup {
 
   /** Forgets the last history. */
   void beginHistory() {
+    isFirstHistory = false;
     lists.clear();
     everUploaded.clear();
     manifestKeys.clear();

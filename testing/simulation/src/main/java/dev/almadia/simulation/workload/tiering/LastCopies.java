@@ -106,6 +106,7 @@ final class LastCopies implements SimBucket.Watcher {
   @Override
   public void written(String key) {
     backup.written(key);
+    backup.checkUpload(key);
   }
 
   /** A replica that has left may rely on the files of the others. */
