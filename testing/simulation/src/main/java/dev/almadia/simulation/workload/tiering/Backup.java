@@ -148,8 +148,11 @@ public final class Backup {
           && key.endsWith(ObjectKeys.SEGMENT)
           && !bucket.wasWritten(keys.manifests(groupId))) {
         SegmentLedger ledger = cluster.world().invariants().segments().of(groupId);
-        if (ledger.adoption().getLast()
-            || !ledger.wasListed(nameOf(key).replace(ObjectKeys.SEGMENT, ""))) {
+        // A leader can apply a change before the ledger has seen its commit.
+        boolean wasListed =
+            ledger.wasListed(nameOf(key).replace(ObjectKeys.SEGMENT, ""))
+                || listed(groupId).stream().anyMatch(one -> one.key().equals(key));
+        if (ledger.adoption().getLast() || !wasListed) {
           broken("G1", "rewrites and restored segments follow a manifest", key);
         }
       }
