@@ -15,6 +15,7 @@ import dev.almadia.internal.v1.ConfirmObjectRequest;
 import dev.almadia.internal.v1.ConfirmObjectResponse;
 import dev.almadia.internal.v1.ObjectVerdict;
 import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -162,16 +163,35 @@ final class Evictions {
     return askLeader(raftGroupId, segment.getName())
         .handle(
             (response, thrown) ->
-                thrown == null && response.getVerdict() == ObjectVerdict.OBJECT_VERDICT_INTACT)
-        .thenCompose(
-            isIntact ->
-                isIntact
-                    ? CompletableFuture.completedFuture(true)
-                    : work.objects.confirm(partition, segment))
+                thrown == null ? response.getVerdict() : ObjectVerdict.OBJECT_VERDICT_UNSPECIFIED)
+        .thenCompose(verdict -> isIntact(partition, segment, verdict))
         .thenCompose(
             isIntact ->
                 isIntact
                     ? isStillThere(partition, segment)
+                    : CompletableFuture.completedFuture(false));
+  }
+
+  /**
+   * A follower that is behind lists objects that are swept by now. So an absent object is a loss
+   * only if the leader lists it. The file stays in both cases.
+   */
+  private CompletableFuture<Boolean> isIntact(
+      Partition partition, Segment segment, ObjectVerdict ofLeader) {
+    if (ofLeader == ObjectVerdict.OBJECT_VERDICT_INTACT) {
+      return CompletableFuture.completedFuture(true);
+    }
+    GroupView view = partition.view();
+    boolean leads = view != null && view.leadsIn(partition.segments().appliedTerm());
+    if (leads || ofLeader == ObjectVerdict.OBJECT_VERDICT_LOST) {
+      return work.objects.confirm(partition, segment);
+    }
+    return work.objects
+        .has(partition.raftGroupId(), segment)
+        .thenCompose(
+            isThere ->
+                isThere
+                    ? work.objects.confirm(partition, segment)
                     : CompletableFuture.completedFuture(false));
   }
 

@@ -5,27 +5,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.core.segment.ObjectKeys;
+import dev.almadia.internal.v1.Segment;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.CompactPartitionRequest;
 import dev.almadia.v1.Compaction;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.Tiering;
 import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.TrimPartitionRequest;
+import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
 import io.grpc.Channel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** VerifyPartition runs again and again while intact replicas remove records. */
-class VerifyDuringChangesTest {
+/** What a trim or a compaction removes is not taken for damage. */
+class FalseAlarmsTest {
   private static final String TOPIC = "orders";
   private static final int ROUNDS = 2;
+  private static final long LOCAL_MILLIS = 60_000;
   private static final int CALLS = 100;
   private static final long PAUSE_MILLIS = 20;
 
@@ -59,7 +65,7 @@ class VerifyDuringChangesTest {
   }
 
   @Test
-  void aTrimIsNoDifference() {
+  void verifyFindsNoDifferenceDuringATrim() {
     for (int round = 1; round <= ROUNDS; round++) {
       write();
       var trim = TrimPartitionRequest.newBuilder().setTopic(TOPIC).setBeforeOffset(round);
@@ -68,12 +74,52 @@ class VerifyDuringChangesTest {
   }
 
   @Test
-  void aCompactionIsNoDifference() {
+  void verifyFindsNoDifferenceDuringACompaction() {
     for (int round = 1; round <= ROUNDS; round++) {
       write();
       assertEqualDuring(
           topics.compactPartition(CompactPartitionRequest.newBuilder().setTopic(TOPIC).build()));
     }
+  }
+
+  @Test
+  void aFollowerThatIsBehindTakesNoSweptObjectForLost() {
+    var update = UpdateTopicRequest.newBuilder();
+    update
+        .getTopicBuilder()
+        .setTopic(TOPIC)
+        .getConfigBuilder()
+        .setCompaction(Compaction.COMPACTION_ON)
+        .setTiering(Tiering.TIERING_ON)
+        .setTieringLagMs(1_000)
+        .setLocalRetentionTimeMs(LOCAL_MILLIS);
+    update.getUpdateMaskBuilder().addPaths("config");
+    await(topics.updateTopic(update.build()));
+    write();
+    long groupId = cluster.image().topic(TOPIC).partitions().get(0).raftGroupId();
+    var behind = cluster.broker(3).running().partitions().get(groupId).segments();
+    assertThat(cluster.runUntil(10_000, () -> behind.list().uploadedCount() == 1)).isTrue();
+    Segment segment = behind.list().segments().get(0);
+    String key = new ObjectKeys(cluster.image().clusterId()).segment(groupId, segment);
+
+    for (int other : List.of(1, 2)) {
+      cluster.world().network().cut(other, 3);
+      cluster.world().network().cut(3, other);
+    }
+    cluster.runFor(5_000);
+    await(
+        topics.trimPartition(
+            TrimPartitionRequest.newBuilder().setTopic(TOPIC).setBeforeOffset(1).build()));
+    BooleanSupplier hasObject = () -> cluster.world().bucket().isIntact(key);
+    assertThat(cluster.runUntil(LOCAL_MILLIS / 2, () -> !hasObject.getAsBoolean())).isTrue();
+
+    assertThat(
+            cluster.runUntil(
+                2 * LOCAL_MILLIS,
+                () -> behind.lostObjects().count() > 0 || hasObject.getAsBoolean()))
+        .as("a loss is noted or repaired")
+        .isFalse();
+    assertThat(behind.shelf().holds(segment)).isTrue();
   }
 
   private void write() {
