@@ -73,7 +73,8 @@ public final class SegmentIndex {
   private boolean isChecksumRight() {
     int position = bytes.capacity() - FOOTER_BYTES - CHECKSUM_BYTES;
     return position == rowsEnd()
-        && bytes.getInt(position) == new ByteSlice(bytes.array(), 0, position).crc32c();
+        && bytes.getInt(position)
+            == new ByteSlice(bytes.array(), bytes.arrayOffset(), position).crc32c();
   }
 
   /** Whether its numbers agree with each other, its checksum, and its position in the file. */
