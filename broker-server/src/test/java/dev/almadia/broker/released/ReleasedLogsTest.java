@@ -54,7 +54,7 @@ class ReleasedLogsTest {
   @MethodSource("logs")
   void soDoesACheckpointWithTheEntriesBehindIt(ReleasedLog log) {
     StateMachine machine = ReleasedLog.newMachine(log.groupId());
-    if (machine.keepsLog()) {
+    if (log.middleState().length == 0) {
       return;
     }
     assertThat(machine.canRestore(log.middleState())).isTrue();
