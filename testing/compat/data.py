@@ -7,7 +7,7 @@
   DAYS_AHEAD=400 testing/compat/data.py check                              the same with the brokers' clocks ahead; needs libfaketime
 
 An archive holds the directories of brokers that were ended by kill -9. Its `expected.json` has what the release itself showed when it
-started from them: records, topics, producers, groups, queues, keys, users, roles and quotas.
+started from them: records, topics, producers, groups, queues, schemas, mirrors, keys, users, roles and quotas.
 It needs kcat, and `make` also needs Python's confluent_kafka.
 """
 
@@ -25,12 +25,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "accepta
 
 from cluster import TOP, Failed, demand, use_quick_compiler, wait_until  # noqa: E402
 from fill import fill, large, record_of  # noqa: E402
-from filled import copy_backup, demand_filled, demand_queues_work, demand_restorable  # noqa: E402
+from filled import (copy_backup, demand_cluster_restorable, demand_filled, demand_mirror_works, demand_queues_work,  # noqa: E402
+                    demand_restorable, demand_schemas_work)
 from releases import RELEASES  # noqa: E402
 from stored_cluster import Kind, StoredCluster  # noqa: E402
 
 # The archives that `make` writes. Only "cluster" has every feature.
-KINDS = {"cluster": Kind(brokers=3, format=9, secured=True), "open": Kind(1, 9, False)}
+KINDS = {"cluster": Kind(brokers=3, format=9, secured=True, repaired=2, has_mirror=True), "open": Kind(1, 9, False, repaired=1)}
 # An archive names its kind in expected.json, except that of 0.1.0.
 KIND_OF_FIRST_RELEASE = Kind(3, 5, False)
 # Protobuf's JSON leaves these out. The archive of 0.1.0 has them.
@@ -73,9 +74,9 @@ def make_archive(archive: pathlib.Path, kind: Kind, directory: pathlib.Path) -> 
         cluster.kill(*(broker for broker in cluster.ids if cluster.processes[broker].poll() is None))
         cluster.stop()
         cluster.demand_kind()
-        for data in [*directory.glob("data-*"), *directory.glob("bucket")]:
+        for data in [*directory.glob("data-*"), *directory.glob("source/data-*"), *directory.glob("bucket")]:
             # The spare file is random filler. A broker creates it again.
-            shutil.copytree(data, packed / data.name, ignore=shutil.ignore_patterns("spare.room"))
+            shutil.copytree(data, packed / data.relative_to(directory), ignore=shutil.ignore_patterns("spare.room"))
         expected = {"kind": kind._asdict(), "held": held, **start_and_look(cluster, held)}
     finally:
         cluster.stop()
@@ -141,7 +142,16 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
         if kind.has_segments:
             demand_restorable(cluster, found)
             demand_queues_work(cluster, held["lease"])
-        demand_writable_and_equal(cluster, expected["topics"])
+        if "documents" in held:
+            demand_schemas_work(cluster, found, held["documents"])
+        if kind.has_mirror:
+            # The source was down so far, so all that the mirror has shown came from the archive.
+            with cluster.running_source() as source:
+                demand_mirror_works(cluster, source)
+                demand_cluster_restorable(source, found)
+        written = {name: cluster.topic(cluster.api().call("TopicService/GetTopic", topic=name)["topic"])
+                   for name in (*found.get("decoded", ()), *found.get("mirrored", ()))}
+        demand_writable_and_equal(cluster, expected["topics"] | written)
         level = cluster.api().call("ClusterService/GetUpgrade").get("featureLevel", 0)
         demand(level == release.feature_level, f"the feature level has become {level}")
         if level == 0:
@@ -154,7 +164,8 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
     finally:
         cluster.stop()
     count = sum(len(topic["records"]) for topic in expected["topics"].values())
-    return (f"format {kind.format}: {count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups "
+    formats = " and ".join(map(str, sorted(kind.formats)))
+    return (f"format {formats}: {count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups "
             f"are as stored; compaction removed {removed}")
 
 

@@ -3,10 +3,13 @@
 
 import base64
 import json
+import shutil
+import subprocess
 import time
 from typing import Any
 
-from cluster import demand, wait_until
+from bad_disks import damage_journal
+from cluster import ALMADIA, demand, wait_until
 from json_api import JsonApi, batch_of
 from kafka_cluster import run_kcat
 from stored_cluster import StoredCluster
@@ -20,6 +23,7 @@ TOPICS = {
     "trimmed": (),
     "moved": ("--replication-factor", "2", "--label", "team=café"),
     "deleted": (),
+    "long-name".ljust(249, "e"): (),
 }
 LARGE_BYTES = 100_000
 # The archive is opened long after this deadline. `make` waits for it.
@@ -29,6 +33,20 @@ CENTURY_MS = 100 * 365 * 86_400_000
 YEAR_2200_MS = 7_258_118_400_000
 # The leader trims the metadata's log when it has 1,000 entries.
 METADATA_COMMANDS = 1_050
+# For each format: the topic's check, the name of a reference, the schema that it names, and the topic's schema.
+SCHEMAS = {
+    "avro": ("CONTENT", "Money", '{"type":"record","name":"Money","fields":[{"name":"cents","type":"int"}]}',
+             '{"type":"record","name":"Order","fields":[{"name":"item","type":"string"},{"name":"price","type":"Money"}]}'),
+    "protobuf": ("ID", "money.proto", 'syntax = "proto3"; message Money { int32 cents = 1; }',
+                 'syntax = "proto3"; import "money.proto"; message Order { string item = 1; Money price = 2; }'),
+    "json": ("PLAIN", "money.json", '{"type":"object","properties":{"cents":{"type":"integer"}}}',
+             '{"type":"object","properties":{"item":{"type":"string"},"price":{"$ref":"money.json"}}}'),
+}
+DOCUMENT = {"item": "café", "price": {"cents": 250}}
+IMPORTED_ID = 100
+SKIPPED_OFFSETS = 1_000
+# The exit code of a repair that has lost records.
+PARTLY_DONE = 7
 
 
 def create(cluster: StoredCluster, topic: str, *flags: str) -> None:
@@ -37,6 +55,11 @@ def create(cluster: StoredCluster, topic: str, *flags: str) -> None:
         cluster.cli("topics", "create", topic, "--config", "retention.time=forever", *flags)
     else:
         cluster.api().call("TopicService/CreateTopic", topic={"topic": topic, "partitions": 1, "config": {"retentionTimeMs": -1}})
+
+
+def create_on(api: JsonApi, topic: str, broker: int) -> None:
+    api.call("TopicService/CreateTopic", assignments=[{"brokerIds": [broker]}],
+             topic={"topic": topic, "partitions": 1, "replicationFactor": 1, "config": {"retentionTimeMs": -1}})
 
 
 def produce(cluster: StoredCluster, topic: str, count: int, *flags: str, name: str | None = None) -> None:
@@ -75,7 +98,7 @@ def write_large(api: JsonApi, numbers: range) -> None:
 
 
 def fill_payload_files(cluster: StoredCluster) -> None:
-    """Two topics share the files. It comes first, because large payloads after many small ones go into RocksDB."""
+    """Two topics share the files. It comes early, because large payloads after many small ones go into RocksDB."""
     api = cluster.api()
     for topic in ("large", "large-trimmed"):
         create(cluster, topic)
@@ -101,6 +124,7 @@ def fill_topic_settings(cluster: StoredCluster) -> None:
     produce(cluster, "named-producer", 40, "--idempotent", "importer")
     for _ in range(2):
         produce(cluster, "record-ids", 30, "--record-id", "day-{line}", "--not-idempotent")
+    produce(cluster, "record-ids", 30, "--record-id", "day-{line}", "--idempotent", "repeater")
     produce(cluster, "trimmed", 200)
     cluster.cli("topics", "trim", "trimmed/0", "--before-offset", "100", "--yes")
     produce(cluster, "moved", 50)
@@ -204,6 +228,24 @@ def kafka_transaction(cluster: StoredCluster, outcome: str, topics: list[str], o
     consumer.close()
 
 
+def upload(cluster: StoredCluster, topic: str) -> None:
+    """The present records move to the bucket. Later ones stay in the log."""
+    api = cluster.api()
+    uploaded = api.read(topic)
+    configure(api, topic, tiering="TIERING_ON", tieringLagMs=1_000, localRetentionTimeMs=1_000)
+
+    def is_restorable() -> bool:
+        request = {"topic": {"topic": "copy"}, "restoreFrom": topic, "validateOnly": True}
+        return (not api.refusal("TopicService/CreateTopic", **request) and
+                int(api.call("TopicService/CreateTopic", **request)["restored"].get("records", 0)) >= len(uploaded))
+
+    wait_until(is_restorable, "a manifest lists all records", 180)
+    wait_until(lambda: any(cluster.bucket.rglob("*.catalog")), "the bucket has a catalog")
+    wait_until(lambda: "uploadedLocalBytes" not in api.call("TopicService/ListPartitions", topic=topic)["partitions"][0],
+               "the records have left the leader's disk")
+    configure(api, topic, tieringLagMs=CENTURY_MS)
+
+
 def fill_tiered(cluster: StoredCluster) -> None:
     """The older records of a topic are only in the bucket, with Kafka's transactions among them. Another topic is restored from there."""
     api = cluster.api()
@@ -213,17 +255,7 @@ def fill_tiered(cluster: StoredCluster) -> None:
     for offset, outcome in enumerate(("committed", "aborted"), start=7):
         kafka_transaction(cluster, outcome, ["tiered", "kafka-ledger"], offset)
     write(api, "tiered", record_of("last", "in the bucket"))
-    uploaded = api.read("tiered")
-    configure(api, "tiered", tiering="TIERING_ON", tieringLagMs=1_000, localRetentionTimeMs=1_000)
-
-    def is_restorable() -> bool:
-        request = {"topic": {"topic": "restored"}, "restoreFrom": "tiered", "validateOnly": True}
-        return (not api.refusal("TopicService/CreateTopic", **request) and
-                int(api.call("TopicService/CreateTopic", **request)["restored"].get("records", 0)) >= len(uploaded))
-
-    wait_until(is_restorable, "a manifest lists all records", 180)
-    wait_until(lambda: any(cluster.bucket.rglob("*.catalog")), "the bucket has a catalog")
-    configure(api, "tiered", tieringLagMs=CENTURY_MS)
+    upload(cluster, "tiered")
     api.call("TopicService/CreateTopic", topic={"topic": "restored"}, restoreFrom="tiered")
     write(api, "tiered", record_of("last", "in the log"))
 
@@ -263,18 +295,108 @@ def fill_queues(cluster: StoredCluster) -> str:
 
 
 def fill_users(cluster: StoredCluster) -> dict[str, str]:
-    """Users with passwords, whose only rights are ACLs. Returns the passwords by name."""
+    """Users with passwords and ACLs. Only carol has a role, and a deny takes a part of it. Returns the passwords by name."""
     api = cluster.api()
-    passwords = {name: f"the password of {name}" for name in ("alice", "bob", "removed")}
+    passwords = {name: f"the password of {name}" for name in ("alice", "bob", "carol", "dave", "removed")}
     for name, password in passwords.items():
         api.call("AccessService/SetPassword", name=name, password=password)
     api.call("AccessService/SetPassword", name="removed", removed=["SCRAM_MECHANISM_SHA_256", "SCRAM_MECHANISM_SHA_512"])
     acls = [{"principal": f"User:{name}", "resourceType": "TOPIC", "resourceName": topic, "prefixed": topic == "ledger-",
              "operation": "READ"}
             for name, topic in (("alice", "plain"), ("alice", "table"), ("bob", "ledger-"), ("removed", "table"))]
+    cluster.cli("access", "grant", "key:carol", "reader", "--topic", "*")
+    acls += [{"principal": f"User:{name}", "resourceType": "TOPIC", "resourceName": topic, "operation": "READ", "host": host, "deny": deny}
+             for name, topic, host, deny in (("carol", "table", "*", True), ("dave", "*", "127.0.0.0/8", False),
+                                             ("dave", "plain", "127.0.0.1", True), ("dave", "table", "192.0.2.0/24", True),
+                                             ("*", "secret", "*", True), ("CN=app,O=Example", "plain", "*", False))]
     api.call("AccessService/ChangeAcls", added=acls)
     api.call("AccessService/ChangeAcls", removed=acls[:1])
     return passwords
+
+
+def fill_schemas(cluster: StoredCluster) -> dict[str, object]:
+    """A checked topic for each format, settings, an import, and deletes of both kinds. Returns the written documents by topic."""
+    api = cluster.api()
+    api.call("SchemaService/UpdateSubjectConfig", config={"compatibility": "COMPATIBILITY_FULL"})
+    for topic, (check, name, common, text) in SCHEMAS.items():
+        kind, subject = f"SCHEMA_TYPE_{topic.upper()}", f"common/{topic}"
+        api.call("SchemaService/RegisterSchema", subject=subject, schema={"type": kind, "text": common})
+        api.call("SchemaService/RegisterSchema", subject=f"{topic}-value",
+                 schema={"type": kind, "text": text, "references": [{"name": name, "subject": subject, "version": 1}],
+                         "metadataJson": '{"properties":{"owner":"shop"}}'})
+        create(cluster, topic)
+        configure(api, topic, schemaValue=f"SCHEMA_CHECK_{check}")
+        api.send(f"/v1/topics/{topic}/records?encode", json.dumps(DOCUMENT).encode())
+    api.call("SchemaService/UpdateSubjectConfig",
+             config={"subject": "common/json", "mode": "SUBJECT_MODE_READONLY", "compatibilityPolicy": "COMPATIBILITY_POLICY_LENIENT"})
+    api.call("SchemaService/ImportSchemas", configs=[{"subject": "imported", "compatibility": "COMPATIBILITY_NONE"}],
+             versions=[{"subject": "imported", "version": 5, "schema": {"id": IMPORTED_ID, "text": '"int"'}}])
+    for text in ('"string"', '"boolean"'):
+        api.call("SchemaService/RegisterSchema", subject="imported", schema={"text": text})
+    # The highest id then belongs to no version.
+    for version, permanent in ((6, False), (7, False), (7, True)):
+        api.call("SchemaService/DeleteSchema", subject="imported", version=version, permanent=permanent)
+    return {topic: DOCUMENT for topic in SCHEMAS}
+
+
+def fill_source(source: StoredCluster) -> None:
+    """One topic is trimmed, and has Kafka's transactions and a group. Another has gaps."""
+    api = source.api()
+    for topic in ("plain", "mirrored", "mirrored-gaps", "mirrored-planned", "mirrored-forced"):
+        create(source, topic)
+        write(api, topic, *(record_of(key, f"{topic} {n}") for n, key in enumerate("abcbdb")))
+    for outcome in ("aborted", "committed"):
+        kafka_transaction(source, outcome, ["mirrored"], 1)
+    write(api, "mirrored", record_of("last", "behind the transactions"))
+    source.cli("consume", "-g", "followed", "mirrored", "-n", "4")
+    api.call("TopicService/TrimPartition", topic="mirrored", beforeOffset=2)
+    configure(api, "mirrored-gaps", compaction="COMPACTION_ON", compactionMaxAgeMs=CENTURY_MS, compactionDeletesMs=CENTURY_MS)
+    source.compact("mirrored-gaps")
+    configure(api, "mirrored-gaps", compactionMinAgeMs=CENTURY_MS)
+
+
+def fill_mirror(cluster: StoredCluster) -> None:
+    """Two topics follow. Two are promoted, as planned and by force, and have a record of their own."""
+    api = cluster.api()
+    with cluster.running_source() as source:
+        fill_source(source)
+        api.call("MirrorService/CreateMirror", mirror={"mirror": "old", "source": "old", "topics": ["mirrored*"]})
+        cluster.cli("mirrors", "describe", "old", "--until-caught-up", "--wait-at-most", "100s")
+        wait_until(lambda: not api.refusal("GroupService/GetGroup", group="followed"), "the group's offset is copied")
+        api.call("MirrorService/PromoteTopics", mirror="old", topics=["mirrored-planned"])
+        api.call("MirrorService/PromoteTopics", mirror="old", topics=["mirrored-forced"], force=True, skipOffsets=SKIPPED_OFFSETS)
+    for topic in ("mirrored-planned", "mirrored-forced"):
+        write(api, topic, record_of("own", "after the promotion"))
+
+
+def fill_lost_disk(cluster: StoredCluster) -> None:
+    """A broker loses the only replicas of two topics. An unsafe recovery restores one from the bucket, and starts the other empty."""
+    api, victim, topics = cluster.api(), cluster.ids[-1], ("lost-tiered", "lost-empty")
+    for topic in topics:
+        create_on(api, topic, victim)
+        write(api, topic, record_of("before", "before"))
+    upload(cluster, "lost-tiered")
+    cluster.kill(victim)
+    shutil.rmtree(cluster.directory / f"data-{victim}")
+    plan: dict[str, object] = {"lostBrokerIds": [victim], "validateOnly": True}
+    wait_until(lambda: not api.refusal("ClusterService/UnsafeRecover", **plan), "the recovery has a plan")
+    api.call("ClusterService/UnsafeRecover", lostBrokerIds=[victim], confirm=api.call("ClusterService/UnsafeRecover", **plan)["confirm"])
+    cluster.launch()
+    for topic in topics:
+        write(api, topic, record_of("after", "after"))
+
+
+def damage_and_repair(cluster: StoredCluster) -> None:
+    """The only replica of a topic loses its records from the damaged one on. The broker stays down."""
+    api, victim = cluster.api(), cluster.kind.repaired
+    create_on(api, "repaired", victim)
+    for value in ("kept", "gets a flipped bit", "lost", "lost too"):
+        write(api, "repaired", record_of("key", value))
+    cluster.kill(victim)
+    data = cluster.directory / f"data-{victim}"
+    damage_journal(data, "gets a flipped bit")
+    done = subprocess.run([ALMADIA, "repair", "--data", data, "--yes"], capture_output=True, text=True, timeout=300, check=False)
+    demand(done.returncode == PARTLY_DONE, f"almadia repair: exit {done.returncode}\n{done.stdout}{done.stderr}")
 
 
 def trim_metadata(cluster: StoredCluster) -> None:
@@ -287,8 +409,7 @@ def trim_metadata(cluster: StoredCluster) -> None:
 def leave_transactions_unfinished(cluster: StoredCluster) -> dict[str, object]:
     """One of each kind is open. Another is committed, but its only replica was killed before the release. Returns an open one's commit."""
     api, victim = cluster.api(), cluster.ids[-1]
-    api.call("TopicService/CreateTopic", assignments=[{"brokerIds": [victim]}],
-             topic={"topic": "ledger-pending", "partitions": 1, "replicationFactor": 1, "config": {"retentionTimeMs": -1}})
+    create_on(api, "ledger-pending", victim)
     pending = api.stage("ledger-pending", [0], "committed before the kill, released after it", timeoutMs=OPEN_TIMEOUT_MS)
     staged = api.stage("ledger", [0, 1], "open", timeoutMs=OPEN_TIMEOUT_MS)
     kafka_transaction(cluster, "open", ["kafka-ledger"], 9)
@@ -314,7 +435,7 @@ def fill_access(cluster: StoredCluster) -> dict[str, str]:
     api.call("AccessService/DeleteApiKey", name="deleted")
     for change in ("grant", "revoke"):
         cluster.cli("access", change, "key:without-role", "owner", "--topic", "*")
-    cluster.cli("access", "grant", "shop", "writer", "--topic", "plain")
+    cluster.cli("access", "grant", "shop", "writer", "--topic", "plain", "--subject", "common/*")
     cluster.cli("quotas", "set", "key:reader", "--in", "10MiB", "--out", "30MiB", "--connections", "50")
     cluster.cli("quotas", "set", "shop", "--requests", "1000", "--topics", "20")
     api.call("AccessService/RefuseCertificate", fingerprint="5a" * 32)
@@ -324,16 +445,23 @@ def fill_access(cluster: StoredCluster) -> dict[str, str]:
 
 
 def fill(cluster: StoredCluster) -> dict[str, object]:
-    """Returns what clients hold afterwards: tokens, passwords, a lease, and the commit of an open transaction."""
+    """Returns what clients hold afterwards: tokens, passwords, documents, a lease, and the commit of an open transaction."""
     held: dict[str, object] = {}
+    if len(cluster.ids) > 1:
+        damage_and_repair(cluster)
+        cluster.launch()
+        fill_lost_disk(cluster)
     if cluster.kind.has_payload_files:
         fill_payload_files(cluster)
     fill_plain(cluster)
     if cluster.kind.secured:
         held["tokens"], held["passwords"] = fill_access(cluster), fill_users(cluster)
+    held["documents"] = fill_schemas(cluster)
     fill_compacted(cluster)
     fill_tiered(cluster)
     held["lease"] = fill_queues(cluster)
+    if cluster.kind.has_mirror:
+        fill_mirror(cluster)
     if len(cluster.ids) > 1:
         for step in (fill_topic_settings, trim_metadata, fill_grown_topic, fill_kafka, fill_finished_transactions):
             step(cluster)
@@ -343,4 +471,7 @@ def fill(cluster: StoredCluster) -> dict[str, object]:
     cluster.wait_healthy()
     if len(cluster.ids) > 1:
         held["open"] = leave_transactions_unfinished(cluster)
+    else:
+        # So the version that opens the archive is the first to start after the repair.
+        damage_and_repair(cluster)
     return held

@@ -2,10 +2,13 @@
 """What brokers must show and do after they start from the data of fill.py."""
 
 import base64
+import json
 import shutil
 from typing import Any
 
-from cluster import demand
+from cluster import demand, wait_until
+from fill import DOCUMENT, IMPORTED_ID, SCHEMAS, SKIPPED_OFFSETS, configure, record_of, write
+from json_api import batch_of
 from stored_cluster import Kind, StoredCluster
 
 ALLOWED, DENIED, UNKNOWN = "allowed", "ACCESS_DENIED", "UNAUTHENTICATED"
@@ -46,9 +49,33 @@ def demand_queues(seen: dict[str, Any]) -> None:
 
 def demand_users(users: dict[str, Any]) -> None:
     demand_equal({name: list(reads.values()) for name, reads in users["reads"].items()},
-                 {"alice": [ALLOWED, DENIED, DENIED], "bob": [DENIED, ALLOWED, DENIED], "removed": [UNKNOWN] * 3}, "the users' reads")
+                 {"alice": [ALLOWED, DENIED, DENIED], "bob": [DENIED, ALLOWED, DENIED], "carol": [DENIED, ALLOWED, ALLOWED],
+                  "dave": [ALLOWED, ALLOWED, DENIED], "removed": [UNKNOWN] * 3}, "the users' reads")
     demand_equal(set(users["reads with a wrong password"].values()), {UNKNOWN}, "reads with a wrong password")
     demand_equal(users["read on the Kafka port"], ["only in a segment"], "the read with a password on the Kafka port")
+
+
+def demand_records(seen: dict[str, Any], field: str, wanted: dict[str, list[Any]]) -> None:
+    demand_equal({topic: [record[field] for record in seen["topics"][topic]["records"]] for topic in wanted}, wanted, f"the {field}s")
+
+
+def demand_schemas(seen: dict[str, Any]) -> None:
+    versions = seen["registry"]["versions"]
+    demand_equal(seen["decoded"], {topic: [DOCUMENT] for topic in SCHEMAS}, "the decoded records")
+    demand_equal({each["schema"]["type"] for each in versions if "references" in each["schema"]},
+                 {f"SCHEMA_TYPE_{name.upper()}" for name in SCHEMAS}, "the formats with references")
+    demand_equal([(each["schema"]["id"], "deleted" in each) for each in versions if each["subject"] == "imported"],
+                 [(IMPORTED_ID, False), (IMPORTED_ID + 1, True)], "the imported subject")
+    demand_equal(seen["registry"]["highest id"], IMPORTED_ID + 2, "the highest id")
+
+
+def demand_mirror(seen: dict[str, Any]) -> None:
+    demand_equal({topic: each["state"] for topic, each in seen["mirrored"].items()},
+                 {"mirrored": "FOLLOWING", "mirrored-gaps": "FOLLOWING", "mirrored-planned": "PROMOTED", "mirrored-forced": "PROMOTED"},
+                 "the mirror's topics")
+    demand_records(seen, "offset", {"mirrored-gaps": [0, 2, 4, 5], "mirrored-planned": [*range(7)],
+                                    "mirrored-forced": [*range(6), 6 + SKIPPED_OFFSETS]})
+    demand_equal([offset for _, offset in seen["groups"]["followed"]], ["4"], "the copied offset")
 
 
 def demand_filled(seen: dict[str, Any], kind: Kind) -> None:
@@ -56,6 +83,12 @@ def demand_filled(seen: dict[str, Any], kind: Kind) -> None:
     demand_segments(seen)
     demand_kafka_transactions(seen, has_open=kind.brokers > 1)
     demand_queues(seen)
+    demand_schemas(seen)
+    demand_records(seen, "value", {"repaired": ["kept"]})
+    if kind.brokers > 1:
+        demand_records(seen, "value", {"lost-tiered": ["before", "after"], "lost-empty": ["after"]})
+    if kind.has_mirror:
+        demand_mirror(seen)
     if kind.secured:
         demand_users(seen["users"])
 
@@ -73,6 +106,50 @@ def demand_restorable(cluster: StoredCluster, seen: dict[str, Any]) -> None:
     demand_equal([record | {"topic": "restored"} for record in api.read("restored-again")],
                  [record | {"topic": "restored"} for record in seen["topics"]["restored"]["records"]], "the restored records")
     api.call("TopicService/DeleteTopic", topic="restored-again")
+
+
+def demand_cluster_restorable(other: StoredCluster, seen: dict[str, Any]) -> None:
+    """Another cluster gets the schemas, ACLs and queue groups from the release's catalog."""
+    api = other.api()
+    demand_equal(api.call("TopicService/RestoreCluster", clusterId=OTHER_CLUSTER).get("problems", []), [], "the restore's problems")
+    demand_equal(other.registry(), seen["registry"], "the restored registry")
+    demand_equal(api.call("AccessService/ListAcls")["acls"], seen["users"]["acls"], "the restored ACLs")
+    for name, group in seen["queue groups"].items():
+        demand_equal(api.call("QueueService/GetQueueGroup", group=name)["group"]["config"], group["config"], f"the restored {name}")
+    demand_equal([record["value"] for record in api.read("lost-tiered")], ["before"], "the partition that was restored twice")
+
+
+def demand_schemas_work(cluster: StoredCluster, seen: dict[str, Any], documents: dict[str, object]) -> None:
+    """Known schemas keep their ids, and no id is given again. Topics check their records, until this turns the checks off."""
+    api = cluster.api()
+    for version in (each for each in seen["registry"]["versions"] if "deleted" not in each):
+        schema = {key: value for key, value in version["schema"].items() if key not in ("id", "guid")}
+        demand_equal(api.call("SchemaService/RegisterSchema", subject=version["subject"], schema=schema)["version"], version, "a repeat")
+    new = api.call("SchemaService/RegisterSchema", subject="new", schema={"text": '"double"'})["version"]["schema"]["id"]
+    demand(new > seen["registry"]["highest id"], f"a new schema has got the id {new}")
+    for topic, document in documents.items():
+        demand_equal(api.refusal("ProducerService/Produce", topic=topic, batch=batch_of(['{"price":{"cents":"many"}}'])),
+                     "SCHEMA_MISMATCH", f"a bad record in {topic}")
+        api.send(f"/v1/topics/{topic}/records?encode", json.dumps(document).encode())
+        stored, written = (record.get("valueBase64") or record["value"] for record in api.read(topic))
+        demand_equal(written, stored, f"the encoded record of {topic}")
+        configure(api, topic, schemaValue="SCHEMA_CHECK_OFF")
+
+
+def demand_mirror_works(cluster: StoredCluster, source: StoredCluster) -> None:
+    """The following topics refuse writes, and get the source's new records and offsets. This then promotes them."""
+    api, following = cluster.api(), [topic for topic, each in cluster.mirrored().items() if each["state"] == "FOLLOWING"]
+    for topic in following:
+        reason = api.refusal("ProducerService/Produce", topic=topic, batch={"records": {"records": [record_of("own", "own")]}})
+        demand_equal(reason, "TOPIC_MIRRORED", f"a write to {topic}")
+        write(source.api(), topic, record_of("later", "later"))
+    source.cli("consume", "-g", "followed", "mirrored", "-n", "1")
+    for topic in following:
+        wait_until(lambda: api.read(topic)[-1]["key"] == "later", f"{topic} follows its source")
+        demand_equal(cluster.read_by_kafka(topic), source.read_by_kafka(topic), f"the copy of {topic}")
+    wait_until(lambda: [offset for _, offset in cluster.offsets("followed")] == ["5"], "the group's offset follows")
+    api.call("MirrorService/PromoteTopics", mirror="old", topics=following, force=True)
+    api.call("MirrorService/DeleteMirror", mirror="old")
 
 
 def demand_queues_work(cluster: StoredCluster, lease: str) -> None:

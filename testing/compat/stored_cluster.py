@@ -2,11 +2,12 @@
 """The brokers of one archive, and all that a user can see of what they store."""
 
 import base64
+import contextlib
 import hashlib
 import json
 import os
 import pathlib
-from typing import Any, NamedTuple
+from typing import Any, Iterator, NamedTuple
 
 from certificates import Certificates
 from cluster import demand, wait_until
@@ -22,6 +23,8 @@ CLOCK_AHEAD = {"LD_PRELOAD": "/usr/$LIB/faketime/libfaketimeMT.so.1", "FAKETIME"
 # What a partition shows of its segments, and a queue of its records. Protobuf's JSON leaves out a zero.
 SEGMENT_FIELDS = ("segments", "compactedBefore", "uploadedBytes", "uploadedLocalBytes")
 QUEUE_FIELDS = ("backlog", "leased", "waiting", "dead", "deliveries", "accepted", "deadLettered", "discarded", "lost")
+MIRROR_FIELDS = ("copiedOffset", "sourceEndOffset", "writeOffset")
+REPAIRED_FORMAT = 10
 
 
 class Kind(NamedTuple):
@@ -30,6 +33,13 @@ class Kind(NamedTuple):
     brokers: int
     format: int
     secured: bool
+    # The broker whose directory was repaired, and has that format instead; 0 for none.
+    repaired: int = 0
+    has_mirror: bool = False
+
+    @property
+    def formats(self) -> set[int]:
+        return {REPAIRED_FORMAT if broker == self.repaired else self.format for broker in range(1, self.brokers + 1)}
 
     @property
     def has_payload_files(self) -> bool:
@@ -55,6 +65,12 @@ class StoredCluster(KafkaCluster):
         self.bucket = directory / ("bucket" if kind.brokers > 1 else "data-1/objects")
         if kind.has_segments and kind.brokers > 1:
             self.flags += ("--set", f"object-store=file:{self.bucket}")
+        if kind.has_mirror:
+            self.source = StoredCluster(directory / "source", Kind(1, 9, False))
+            self.source.flags += ("--set", f"object-store=file:{self.bucket}")
+            # The mirror names this file instead of an address, because the ports are new in each run.
+            (self.source.directory / "old.properties").write_text(f"bootstrap.servers={self.source.bootstrap()}\n")
+            self.flags += ("--set", f"mirror-sources={self.source.directory}")
         if kind.secured:
             certificates = Certificates(self)
             if DAYS_AHEAD:
@@ -67,6 +83,15 @@ class StoredCluster(KafkaCluster):
             demand(any(pathlib.Path("/usr/lib").glob("*/faketime")), "DAYS_AHEAD needs libfaketime (Debian: apt install libfaketime)")
             for environment in self.environments.values():
                 environment.update(CLOCK_AHEAD)
+
+    @contextlib.contextmanager
+    def running_source(self) -> Iterator["StoredCluster"]:
+        """The single broker that the mirror copies. It shares the bucket, so it can also restore this cluster."""
+        try:
+            self.source.launch()
+            yield self.source
+        finally:
+            self.source.stop()
 
     def api(self, token: str = "") -> JsonApi:
         return JsonApi(self, certs=self.certs, token=token)
@@ -88,7 +113,7 @@ class StoredCluster(KafkaCluster):
         return {int(line.removeprefix("format=")) for text in texts for line in text.splitlines() if line.startswith("format=")}
 
     def demand_kind(self) -> None:
-        demand(self.formats() == {self.kind.format}, f"the directories have the formats {self.formats()}, not {self.kind.format}")
+        demand(self.formats() == self.kind.formats, f"the directories have the formats {self.formats()}, not {self.kind.formats}")
         for broker in self.ids:
             count = len(list(self.directory.glob(f"data-{broker}/journal/*.payloads")))
             demand((count > 0) == self.kind.has_payload_files, f"broker {broker} has {count} payload files")
@@ -119,7 +144,7 @@ class StoredCluster(KafkaCluster):
                        "highWatermark": p.get("highWatermark", "0"), "replicas": sorted(r["brokerId"] for r in p["replicas"]),
                        **{field: int(p.get(field, 0)) for field in SEGMENT_FIELDS}}
                       for p in api.call("TopicService/ListPartitions", topic=name)["partitions"]]
-        records = [record | {"value": record["value"] and shortened(record["value"])} for record in api.read(name)]
+        records = [record | {"value": shortened(record["value"])} if record.get("value") else record for record in api.read(name)]
         return {"records": records, "partitions": partitions,
                 "config": described["config"], "labels": described.get("labels", {}),
                 "producers": api.call("ProducerService/ListProducers", topic=name).get("producers", [])}
@@ -128,6 +153,9 @@ class StoredCluster(KafkaCluster):
         read = run_kcat(self.bootstrap(), *self.kcat_flags(), "-C", "-t", topic, "-e", "-Xcheck.crcs=true", "-Xfetch.wait.max.ms=10",
                         f"-Xisolation.level={isolation}", "-f", "%p %o %T %k %h %s\n")
         return sorted(map(shortened, read.stdout.splitlines()))
+
+    def read_at_each_level(self, topic: str) -> dict[str, list[str]]:
+        return {level: self.read_by_kafka(topic, f"read_{level}") for level in ("committed", "uncommitted")}
 
     def access(self, tokens: dict[str, str]) -> dict[str, object]:
         api = self.api()
@@ -166,6 +194,27 @@ class StoredCluster(KafkaCluster):
         answer = self.api().call("ConsumerService/GetLatest", topic="table", key=base64.b64encode(key.encode()).decode())
         return base64.b64decode(answer["record"]["value"]).decode() if "record" in answer else None
 
+    def registry(self) -> dict[str, Any]:
+        api = self.api()
+        versions = api.call("SchemaService/ListSchemas", includeDeleted=True, includeText=True)["versions"]
+        return {"versions": versions, "highest id": api.call("SchemaService/GetSchema", id=1)["maxId"],
+                "configs": {subject: api.call("SchemaService/GetSubjectConfig", subject=subject)["effective"]
+                            for subject in ("", *(each["subject"] for each in versions))}}
+
+    def decoded(self, topic: str) -> list[Any]:
+        lines = self.api().send(f"/v1/topics/{topic}/records?decode").splitlines()
+        return [record["value"] for record in map(json.loads, filter(None, lines)) if "end" not in record]
+
+    def mirrored(self) -> dict[str, Any]:
+        """The mirror's topics, each with its only partition."""
+        def described() -> list[Any]:
+            topics = self.api().call("MirrorService/DescribeMirror", mirror="old", partitions=True)["topics"]
+            return topics if all("partitions" in each for each in topics) else []
+
+        return {each["topic"]: {"state": each["state"].removeprefix("MIRROR_TOPIC_STATE_"),
+                                **{field: int(each["partitions"][0].get(field, 0)) for field in MIRROR_FIELDS}}
+                for each in wait_until(described, "the leaders of the mirror's topics answer")}
+
     def contents(self, held: dict[str, Any]) -> dict[str, Any]:
         """Leaves out what changes with each start or with time. `held` is the result of `fill`."""
         api = self.api()
@@ -179,13 +228,17 @@ class StoredCluster(KafkaCluster):
         if "table" in topics:
             seen["latest"] = {key: self.latest(key) for key in ("early", "often", "deleted", "expired")}
         if "kafka-ledger" in topics:
-            seen["Kafka's transactions"] = {topic: {level: self.read_by_kafka(topic, f"read_{level}")
-                                                    for level in ("committed", "uncommitted")} for topic in ("kafka-ledger", "tiered")}
+            seen["Kafka's transactions"] = {topic: self.read_at_each_level(topic) for topic in ("kafka-ledger", "tiered")}
         if "passwords" in held:
             seen["users"] = self.users(held["passwords"])
         if "lease" in held:
             seen["queue groups"] = {each["group"]: self.queue_group(each["group"])
                                     for each in api.call("QueueService/ListQueueGroups")["groups"]}
+        if "documents" in held:
+            seen["registry"], seen["decoded"] = self.registry(), {topic: self.decoded(topic) for topic in held["documents"]}
+        if self.kind.has_mirror:
+            seen["mirrors"], seen["mirrored"] = api.call("MirrorService/ListMirrors")["mirrors"], self.mirrored()
+            seen["Kafka's transactions"]["mirrored"] = self.read_at_each_level("mirrored")
         if "ledger" in topics:
             begun = api.call("TransactionService/BeginTransaction", producerId="teller")
             seen["transactional producers"] = {"teller": {key: begun.get(key) for key in ("producerEpoch", "note")}}

@@ -58,7 +58,8 @@ final class AccessChanges {
         .setRoleValue(1 + log.random.nextInt(6))
         .addTopicPatterns(log.oneOf("*", "orders", "t*"))
         .addGroupPatterns(log.oneOf("*", "billing"))
-        .addProducerPatterns(log.oneOf("*", "import"));
+        .addProducerPatterns(log.oneOf("*", "import"))
+        .addSubjectPatterns(log.oneOf("*", "common/*"));
   }
 
   private HashedApiKey.Builder key() {
@@ -86,12 +87,19 @@ final class AccessChanges {
   }
 
   private Acl.Builder acl() {
-    return Acl.newBuilder()
-        .setPrincipal(log.oneOf("User:alice", "User:key:alice", "User:CN=ann"))
-        .setResourceType(log.oneOf("TOPIC", "GROUP", "TRANSACTIONAL_ID"))
-        .setResourceName(log.oneOf("orders", "t"))
-        .setPrefixed(log.random.nextBoolean())
-        .setOperation(log.oneOf("ALL", "DESCRIBE"));
+    Acl.Builder acl =
+        Acl.newBuilder()
+            .setPrincipal(log.oneOf("User:alice", "User:key:alice", "User:CN=ann"))
+            .setResourceType(log.oneOf("TOPIC", "GROUP", "TRANSACTIONAL_ID"))
+            .setResourceName(log.oneOf("orders", "t"))
+            .setPrefixed(log.random.nextBoolean())
+            .setOperation(log.oneOf("ALL", "DESCRIBE"));
+    if (log.random.nextBoolean()) {
+      acl.setPrincipal(log.oneOf("User:alice", "User:*", "User:CN=ann,O=Example"))
+          .setHost(log.oneOf("*", "192.0.2.7", "192.0.2.0/24"))
+          .setDeny(log.random.nextBoolean());
+    }
+    return acl;
   }
 
   private PrincipalQuota.Builder quota() {

@@ -5,6 +5,7 @@ import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.internal.v1.AssignPartitions;
 import dev.almadia.internal.v1.CommitGroupOffsets;
+import dev.almadia.internal.v1.CopyOffsets;
 import dev.almadia.internal.v1.DropGroup;
 import dev.almadia.internal.v1.ForgetTopics;
 import dev.almadia.internal.v1.GroupCommand;
@@ -131,7 +132,7 @@ final class GroupCommands {
     String id = member.getJoin().getMemberId();
     long epoch = member.getMemberEpoch() - (log.random.nextInt(9) == 0 ? 1 : 0);
     GroupCommand.Builder command = command(group);
-    switch (log.random.nextInt(48)) {
+    switch (log.random.nextInt(51)) {
       case 0, 1, 2 -> add(command.setJoin(join()));
       case 3, 4 ->
           add(command.setAway(MemberAway.newBuilder().setMemberId(id).setMemberEpoch(epoch)));
@@ -161,6 +162,7 @@ final class GroupCommands {
       case 36, 37, 38, 39 -> addConsumerChange(log.oneOf(group, "consumers", "consumers"));
       case 40 ->
           add(command("consumers").setAssign(anyAssignment("consumers", record("consumers"))));
+      case 41, 42, 43 -> add(command(log.oneOf(group, "kafka", "copied")).setCopy(copy(known)));
       default ->
           add(
               command.setCommit(
@@ -185,6 +187,15 @@ final class GroupCommands {
     return ResetGroupOffsets.newBuilder()
         .addOffsets(anyOffset(known))
         .setRequestId(log.oneOf("", "r" + log.random.nextInt(20)));
+  }
+
+  /** Some are late, and those of round 0 come from a restore. */
+  private CopyOffsets.Builder copy(GroupRecord known) {
+    return CopyOffsets.newBuilder()
+        .setRound(log.oneOf(0L, 1L, log.lastIndex(), log.lastIndex()))
+        .addOffsets(anyOffset(known))
+        .putAdoptedMs(1 + log.random.nextInt(TOPICS), log.oneOf(CommandLog.BEGIN_MS, log.timeMs()))
+        .setMetadataRevision(log.random.nextInt(9));
   }
 
   private JoinGroup.Builder join() {

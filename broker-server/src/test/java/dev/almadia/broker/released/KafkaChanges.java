@@ -105,7 +105,8 @@ final class KafkaChanges {
               .setTopicId(topic)
               .setTopic("t" + topic)
               .setPartition(log.random.nextInt(3))
-              .setOffset(log.random.nextInt(20) - 1)
+              .setOffset(log.random.nextInt(20) - 5)
+              .setKeepsNegative(log.random.nextInt(4) > 0)
               .setNote(log.oneOf("", "metadata"));
       if (log.random.nextBoolean()) {
         offset.setLeaderEpoch(log.random.nextInt(5));

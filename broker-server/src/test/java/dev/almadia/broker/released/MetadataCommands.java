@@ -22,7 +22,6 @@ import dev.almadia.internal.v1.OperationRecord;
 import dev.almadia.internal.v1.RaiseFeatureLevel;
 import dev.almadia.internal.v1.RecordCatalog;
 import dev.almadia.internal.v1.RemoveBroker;
-import dev.almadia.internal.v1.RestorePartition;
 import dev.almadia.internal.v1.SetBrokerState;
 import dev.almadia.internal.v1.SetClusterConfig;
 import dev.almadia.internal.v1.SetMetadataVoters;
@@ -30,7 +29,6 @@ import dev.almadia.internal.v1.SetTargets;
 import dev.almadia.internal.v1.SettleGroups;
 import dev.almadia.internal.v1.SettledGroup;
 import dev.almadia.internal.v1.StartOperation;
-import dev.almadia.internal.v1.StartRecovery;
 import dev.almadia.internal.v1.UpdateTopic;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.v1.BrokerState;
@@ -60,6 +58,9 @@ final class MetadataCommands {
           "straße",
           "a/b",
           "x".repeat(201),
+          "x".repeat(249),
+          "x".repeat(250),
+          ".schemas",
           "orders\n",
           "ORDERS");
 
@@ -227,11 +228,12 @@ final class MetadataCommands {
         .setRetentionRecords(log.oneOf(0L, -1L, 5L))
         .setRetentionGroup(log.oneOf("", "", "billing", ".odd", "ä"))
         .setRetentionGroupMaxBytes(log.oneOf(0L, -1L, 7L))
-        .mergeFrom(log.random.nextInt(3) == 0 ? segmentConfig() : TopicConfig.getDefaultInstance())
+        .mergeFrom(log.random.nextInt(3) == 0 ? laterConfig() : TopicConfig.getDefaultInstance())
         .build();
   }
 
-  private TopicConfig segmentConfig() {
+  /** The settings that need a feature level. */
+  private TopicConfig laterConfig() {
     TopicConfig.Builder config =
         TopicConfig.newBuilder()
             .setMaxRecordBytes(log.oneOf(0L, 10L << 20))
@@ -246,6 +248,15 @@ final class MetadataCommands {
     }
     if (log.random.nextInt(4) == 0) {
       config.getRestoredFromBuilder().setClusterId("other").addGroupIds(1_000);
+    }
+    if (log.random.nextInt(3) == 0) {
+      config.setSchemaValueValue(log.random.nextInt(5)).setSchemaKeyValue(log.random.nextInt(5));
+      config
+          .setSchemaValueSubject(log.oneOf("", "common/*"))
+          .setSchemaKeySubject(log.oneOf("", "keys"));
+    }
+    if (log.random.nextInt(4) == 0) {
+      config.setMirroredFrom(MirrorCommands.origin(log, image()));
     }
     return config.build();
   }
@@ -268,25 +279,6 @@ final class MetadataCommands {
       create.addAssignments(Assignment.newBuilder().addAllBrokerIds(ids));
     }
     return MetadataCommand.newBuilder().setCreateTopic(create.setCreatedBy(access.principal()));
-  }
-
-  private RestorePartition.Builder restore() {
-    GroupTarget.Builder target = target();
-    RestorePartition.Builder restore =
-        RestorePartition.newBuilder()
-            .setGroupId(target.getGroupId())
-            .setAssignment(Assignment.newBuilder().addAllBrokerIds(target.getBrokerIdsList()))
-            .setEndOffset(log.random.nextInt(99))
-            .setRequestedBy(access.principal());
-    restore
-        .getSourceBuilder()
-        .setClusterId(log.oneOf("released", "other"))
-        .setGroupId(target.getGroupId())
-        .setStartTerm(log.random.nextInt(20_000));
-    image().queueGroups().keySet().stream()
-        .filter(group -> log.random.nextBoolean())
-        .forEach(group -> restore.putQueueOffsets(group, log.random.nextInt(99)));
-    return restore;
   }
 
   private AddPartitions.Builder growth() {
@@ -380,9 +372,24 @@ final class MetadataCommands {
   }
 
   private void any() {
-    int kind = log.random.nextInt(146);
-    if (kind >= 143) {
-      add(MetadataCommand.newBuilder().setRestorePartition(restore()));
+    int kind = log.random.nextInt(172);
+    if (kind >= 157) {
+      String topic = topic();
+      add(MirrorCommands.any(log, image(), topic, revision(topic)));
+    } else if (kind >= 156) {
+      log.add(EntryKind.CONFIG, 0, RecoveryCommands.config(log, image()));
+    } else if (kind >= 153) {
+      add(recovery());
+    } else if (kind >= 149) {
+      add(MetadataCommand.newBuilder().setCreateSchemaTopic(create().getCreateTopic()));
+    } else if (kind >= 146) {
+      add(
+          MetadataCommand.newBuilder()
+              .setStartEmpty(RecoveryCommands.startEmpty(log, image(), target())));
+    } else if (kind >= 143) {
+      add(
+          MetadataCommand.newBuilder()
+              .setRestorePartition(RecoveryCommands.restore(log, image(), target())));
     } else if (kind >= 140) {
       add(
           MetadataCommand.newBuilder()
@@ -492,13 +499,13 @@ final class MetadataCommands {
       return command.setSetClusterConfig(
           SetClusterConfig.newBuilder().setLeaderBalancing(log.random.nextBoolean()));
     }
-    if (kind < 99) {
-      return command.setNoteForced(NoteForced.newBuilder().setGroupId(kind).setMessage("forced"));
-    }
-    return command.setStartRecovery(
-        StartRecovery.newBuilder()
-            .addLostBrokerIds(broker())
-            .setOperation(operation().setKind(OperationKind.RECOVER.apiName()))
-            .setMessage("unsafe recovery"));
+    return command.setNoteForced(NoteForced.newBuilder().setGroupId(kind).setMessage("forced"));
+  }
+
+  private MetadataCommand.Builder recovery() {
+    return MetadataCommand.newBuilder()
+        .setStartRecovery(
+            RecoveryCommands.start(log, image(), broker(), target())
+                .setOperation(operation().setKind(OperationKind.RECOVER.apiName())));
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.released;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
 import dev.almadia.broker.partition.core.producer.ProducerStamp;
@@ -11,6 +12,7 @@ import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.recordid.DedupSetting;
 import dev.almadia.broker.partition.core.recordid.RecordIdStamp;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.raft.core.EntryKind;
 import java.util.HashMap;
 import java.util.List;
@@ -57,6 +59,16 @@ final class PartitionEntries {
       return;
     }
     int count = 1 + log.random.nextInt(4);
+    if (kind == 4 && !producer.isEmpty()) {
+      ByteSlice stamp = stamp(producer, count, count);
+      ByteString skipped = ByteString.copyFrom(stamp.array(), stamp.offset(), stamp.length());
+      log.add(
+          EntryKind.CONTROL,
+          nextOffset,
+          PartitionControl.newBuilder().setSkippedSequences(skipped).build().toByteArray());
+      return;
+    }
+    int duplicates = log.oneOf(0, 0, 0, 2);
     byte[] payload =
         StoredBatches.write(
             new StoredBatches.Stored(
@@ -67,7 +79,9 @@ final class PartitionEntries {
                 7,
                 count,
                 false,
-                producer.isEmpty() ? ByteSlice.EMPTY : stamp(producer, count),
+                producer.isEmpty()
+                    ? ByteSlice.EMPTY
+                    : stamp(producer, count + duplicates, duplicates),
                 setting.revision() == 0 ? ByteSlice.EMPTY : ids(count),
                 logBytes));
     logBytes += payload.length;
@@ -75,7 +89,7 @@ final class PartitionEntries {
     log.add(EntryKind.DATA, nextOffset, payload);
   }
 
-  private ByteSlice stamp(String producer, int count) {
+  private ByteSlice stamp(String producer, int count, int duplicates) {
     boolean routed = producer.startsWith("routed");
     long last = sequences.getOrDefault(producer, 0L);
     long first = last + 1 + (routed ? log.random.nextInt(5) : 0);
@@ -88,7 +102,7 @@ final class PartitionEntries {
             epochs.getOrDefault(producer, 0L),
             routed,
             completeFrom,
-            List.of(new SequenceRange(first, end, count))));
+            List.of(new SequenceRange(first, end, count, duplicates))));
   }
 
   private ByteSlice ids(int count) {

@@ -18,6 +18,7 @@ import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.storage.RocksLogStore;
 import dev.almadia.storage.StoreOptions;
+import dev.almadia.v1.Acl;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -50,6 +51,7 @@ final class ReleasedLogs {
     logs.add(StagedEntries.mixed(2_000));
     logs.add(SegmentEntries.mixed(2_000));
     logs.add(QueueEntries.mixed(1_500));
+    logs.add(MirroredEntries.mixed(300));
     demandEveryKind(logs);
     try (DataOutputStream out =
         new DataOutputStream(new GZIPOutputStream(Files.newOutputStream(Path.of(args[0]))))) {
@@ -67,13 +69,15 @@ final class ReleasedLogs {
         MetadataState state = MetadataState.parseFrom(log.startState());
         if (state.getQueueGroupsCount() > 0
             && state.getAccess().getPutPasswordsCount() > 0
-            && state.getAccess().getPutAclsCount() > 0) {
+            && state.getAccess().getPutAclsList().stream().anyMatch(Acl::getDeny)
+            && state.getMirrorsCount() > 0
+            && state.hasCatalogs()) {
           return;
         }
       }
     }
     throw new IllegalStateException(
-        "the metadata does not start from a checkpoint with queue groups, passwords and ACLs");
+        "the metadata does not start from a checkpoint with queue groups, passwords, denies, mirrors and catalogs");
   }
 
   /** The logs of a release have every kind of entry, command and control entry that it knows. */

@@ -108,7 +108,7 @@ final class SegmentEntries {
     }
   }
 
-  /** Replaces one segment or two neighbours, and ends a pass. */
+  /** Replaces one segment or two neighbours, ends a pass, and leaves the next one unfinished. */
   private void rewrite() {
     List<Segment> listed = list().segments();
     if (listed.isEmpty()) {
@@ -122,6 +122,7 @@ final class SegmentEntries {
     change
         .getCompactionBuilder()
         .setDeletesRemovedBefore(segment.getFirstOffset())
+        .setUnfinishedPassEnd(nextOffset)
         .addMarksBuilder()
         .setOffset(last.getEndOffset())
         .setTimeMs(log.timeMs());

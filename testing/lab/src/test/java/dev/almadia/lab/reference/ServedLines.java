@@ -54,6 +54,7 @@ final class ServedLines {
           QUEUE + "/leases/LEASE/release",
           QUEUE + "/leases/LEASE/reject",
           QUEUE + "/leases/LEASE/renew",
+          QUEUE + "/leases/LEASE/postpone",
           QUEUE + "/leases/LEASE/return");
 
   /** Routes of the schema registry. */
@@ -82,6 +83,13 @@ final class ServedLines {
           "/mode/SUBJECT",
           "/contexts",
           "/v1/metadata/id");
+
+  /** These refuse other methods without naming their own. */
+  private static final List<String> GET_ROUTES =
+      List.of(
+          "/associations/resources/ID",
+          "/associations/resources/NAMESPACE/NAME",
+          "/associations/subjects/SUBJECT");
 
   private static final Pattern PARAMETERS = Pattern.compile("must be one of ([a-z, -]+)");
   private static final Pattern METRIC = Pattern.compile("# TYPE (\\w+) (\\w+)\n(.*)");
@@ -159,6 +167,11 @@ final class ServedLines {
   }
 
   private void addPages() throws Exception {
+    for (String path : GET_ROUTES) {
+      if (ask("GET", path).statusCode() == 200) {
+        lines.add("http GET " + path);
+      }
+    }
     for (String path : PAGES) {
       if (ask("GET", path).statusCode() != 404) {
         addMethods(path);
