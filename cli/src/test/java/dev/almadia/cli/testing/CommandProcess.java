@@ -31,9 +31,8 @@ public final class CommandProcess {
    * Ends it as Ctrl-C would. It is SIGTERM because SIGINT, which Ctrl-C sends and Java treats
    * alike, is ignored by builds that run in the background.
    */
-  public static void interrupt(Process process) throws Exception {
-    Process kill =
-        new ProcessBuilder("kill", "-TERM", String.valueOf(process.pid())).inheritIO().start();
-    assertThat(kill.waitFor()).isZero();
+  public static void interrupt(Process process) {
+    // Process.destroy would also close the streams, which the tests still read.
+    assertThat(process.toHandle().destroy()).as("the signal was sent").isTrue();
   }
 }
