@@ -92,6 +92,27 @@
     <!-- Test classes at once in one JVM. Modules whose tests mostly wait, for brokers and time-outs, take more of them. -->
     <test.classes.at.once>2</test.classes.at.once>
     <test.heap>1g</test.heap>
+    <!-- Huge pages spare page faults; only Linux knows the option.
+         The last one: calls that tests wait for have threads of their own, also on machines with more processors. -->
+    <test.jvm.options>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Xshare:auto -Xms${test.heap} -Xmx${test.heap} -XX:NewRatio=1 -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=1</test.jvm.options>
+    <!-- Classes run beside each other, the methods of one class one after the other. Tests that observe the whole JVM
+         are marked @Isolated and run alone. The longest are marked @Order(1) and begin first, so that none is left
+         alone at the end. The timeout ends a test that hangs; a slow machine must not reach it. -->
+    <test.junit.settings>
+      junit.jupiter.execution.timeout.default = 15 m
+      junit.jupiter.execution.parallel.enabled = true
+      junit.jupiter.execution.parallel.mode.default = same_thread
+      junit.jupiter.execution.parallel.mode.classes.default = concurrent
+      junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
+      junit.jupiter.execution.parallel.config.executor-service = worker_thread_pool
+      junit.jupiter.execution.parallel.config.strategy = fixed
+      junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.classes.at.once}
+    </test.junit.settings>
+    <!-- Surefire runs the unit tests, and leaves the tests with this tag to Failsafe. -->
+    <test.excluded.tag>integration</test.excluded.tag>
+    <!-- Failsafe itself ignores -DskipTests. -->
+    <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
     <!-- So that -Dtest=X -pl module -am does not fail in the modules that have no such test. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
   </properties>
@@ -398,25 +419,16 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- Huge pages spare page faults; only Linux knows the option.
-                 The last one: calls that tests wait for have threads of their own, also on machines with more processors. -->
-            <argLine>@{argLine} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Xshare:auto -Xms${test.heap} -Xmx${test.heap} -XX:NewRatio=1 -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=1</argLine>
+            <argLine>@{argLine} ${test.jvm.options}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <properties>
-              <!-- Classes run beside each other, the methods of one class one after the other. Tests that observe the whole JVM
-                   are marked @Isolated and run alone. The longest are marked @Order(1) and begin first, so that none is left
-                   alone at the end. The timeout ends a test that hangs; a slow machine must not reach it. -->
-              <configurationParameters>
-                junit.jupiter.execution.timeout.default = 15 m
-                junit.jupiter.execution.parallel.enabled = true
-                junit.jupiter.execution.parallel.mode.default = same_thread
-                junit.jupiter.execution.parallel.mode.classes.default = concurrent
-                junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
-                junit.jupiter.execution.parallel.config.executor-service = worker_thread_pool
-                junit.jupiter.execution.parallel.config.strategy = fixed
-                junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.classes.at.once}
-              </configurationParameters>
+              <configurationParameters>${test.junit.settings}</configurationParameters>
             </properties>
+            <excludedGroups>${test.excluded.tag}</excludedGroups>
+            <systemPropertyVariables>
+              <!-- The cluster rigs refuse to start while their tag is excluded. -->
+              <almadia.test.excludedTag>${test.excluded.tag}</almadia.test.excludedTag>
+            </systemPropertyVariables>
           </configuration>
         </plugin>
         <plugin>
@@ -579,10 +591,51 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>integration</id>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+            <configuration>
+              <argLine>@{argLine} ${test.jvm.options}</argLine>
+              <trimStackTrace>false</trimStackTrace>
+              <properties>
+                <configurationParameters>${test.junit.settings}</configurationParameters>
+              </properties>
+              <groups>integration</groups>
+              <!-- Surefire's patterns and class path, so that only the tag decides where a test runs. -->
+              <includes>
+                <include>**/Test*.java</include>
+                <include>**/*Test.java</include>
+                <include>**/*Tests.java</include>
+                <include>**/*TestCase.java</include>
+              </includes>
+              <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <!-- With -Dtest=X, Surefire runs the named tests of both tiers, and Failsafe runs none. -->
+    <profile>
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.excluded.tag/>
+        <skipITs>true</skipITs>
+      </properties>
+    </profile>
     <!-- Formatter check, Error Prone and NullAway. On unless -Dfast is given (the inner loop). -->
     <profile>
       <id>checks</id>

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads the test reports of the last `mvn verify`. Prints where the time went, and names each skipped test with its reason.
 
-Fails if a skipped test gave no reason, or if there are no reports.
+Fails if a skipped test gave no reason, or if a tier has no reports.
 """
 
 import collections
@@ -13,6 +13,7 @@ from xml.etree import ElementTree
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
 SLOWEST_CLASSES = 20
+TIERS = {"unit": "surefire-reports", "integration": "failsafe-reports"}
 
 
 def reason(skipped: ElementTree.Element) -> str:
@@ -40,16 +41,22 @@ def print_times(suites: dict[pathlib.Path, ElementTree.Element]) -> None:
 
 
 def main() -> None:
-    suites = {report: ElementTree.parse(report).getroot() for report in sorted(TOP.glob("**/target/surefire-reports/TEST-*.xml"))}
-    print_times(suites)
-    cases = [case for suite in suites.values() for case in suite.iter("testcase")]
+    cases: list[ElementTree.Element] = []
+    for tier, folder in TIERS.items():
+        suites = {report: ElementTree.parse(report).getroot() for report in sorted(TOP.glob(f"**/target/{folder}/TEST-*.xml"))}
+        found = [case for suite in suites.values() for case in suite.iter("testcase")]
+        if not found:
+            sys.exit(f"skipped_tests: there are no reports of {tier} tests; run `mvn verify` first")
+        print(f"{len(found)} {tier} tests\n")
+        print_times(suites)
+        cases += found
     skips = [(f"{case.get('classname', '').rpartition('.')[2]}.{case.get('name')}", reason(skipped))
              for case in cases for skipped in case.iter("skipped")]
     for name, why in skips:
         print(f"NOT CHECKED: {name}: {why or 'no reason given'}")
     print(f"{len(skips)} of {len(cases)} tests were skipped")
-    if not cases or not all(why for _, why in skips):
-        sys.exit("skipped_tests: Maven must have left its reports, and each skipped test must say what the machine lacks")
+    if not all(why for _, why in skips):
+        sys.exit("skipped_tests: each skipped test must say what the machine lacks")
 
 
 if __name__ == "__main__":

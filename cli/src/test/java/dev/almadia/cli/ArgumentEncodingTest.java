@@ -9,10 +9,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Arguments reach the command as they were typed, also where no locale is set. */
+@Tag("integration")
 class ArgumentEncodingTest {
   private static final Path LAUNCHER = Path.of("../deploy/src/dist/bin/almadia");
 

@@ -16,11 +16,13 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Commands that are ended by a real signal, as by Ctrl-C. */
+@Tag("integration")
 class InterruptedWaitTest {
   @Test
   @DisabledOnOs(OS.WINDOWS)

@@ -74,10 +74,12 @@ import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Kafka port of a cluster that enforces security. */
+@Tag("integration")
 class KafkaSecurityTest {
   @TempDir static Path folder;
   private static KafkaCluster cluster;

@@ -46,10 +46,12 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidTopicException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Takes the longest names through all features. Groups have characters of two bytes. */
+@Tag("integration")
 class LongestNamesTest {
   /** The longest metadata of an offset. */
   private static final String NOTE = "n".repeat(4_096);

@@ -14,10 +14,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** RocksDB takes no rows. {@link ModelTest} checks the reads. */
+@Tag("integration")
 class BacklogTest {
   private static final int LARGE_BYTES = 100_000;
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** A process that ends before or after any durable step leaves what it must. */
 @Order(1)
+@Tag("integration")
 class CrashPointTest {
   /** More of them: {@code -Dalmadia.crash.seeds=20}; each ends at other times. */
   private static final int SEEDS = Integer.getInteger("almadia.crash.seeds", 1);

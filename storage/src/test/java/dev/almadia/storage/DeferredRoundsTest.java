@@ -14,12 +14,14 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDBException;
 
 /** Small rounds reach RocksDB later. {@link ModelTest} has them under kills and power losses. */
+@Tag("integration")
 class DeferredRoundsTest {
   @TempDir Path temp;
   private RocksLogStore store;

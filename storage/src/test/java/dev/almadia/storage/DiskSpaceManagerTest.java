@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The sizes are parts of the real free space, so other writers on the device do not matter. */
+@Tag("integration")
 class DiskSpaceManagerTest {
   @TempDir Path temp;
   private RocksLogStore store;

@@ -12,10 +12,12 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.ReadBuffers;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.WriteOptions;
 
+@Tag("integration")
 class EntryReaderTest {
   @TempDir Path temp;
 

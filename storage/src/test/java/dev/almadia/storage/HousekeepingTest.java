@@ -12,10 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which steps of a write come before the round is reported, and which come after. */
+@Tag("integration")
 class HousekeepingTest {
   private static final StoreOptions OPTIONS = StoreOptions.small().withMarkRounds(1);
 

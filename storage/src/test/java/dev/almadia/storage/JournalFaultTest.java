@@ -19,10 +19,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What power cuts and bad disks do to the journal, and what opening makes of it. */
+@Tag("integration")
 class JournalFaultTest {
   /** Marks far apart, so that the newest rounds are the ones that no mark covers. */
   private static final StoreOptions RARE_MARKS =

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The system's language changes no file name, and old names in other digits are understood. */
 @Isolated("the default locale changes the digits that other tests format")
+@Tag("integration")
 class JournalNamesTest {
   private static final StoreOptions OPTIONS = StoreOptions.small();
   private static final int ENTRIES = 40;

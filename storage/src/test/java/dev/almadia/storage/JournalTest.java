@@ -17,11 +17,13 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.FlushOptions;
 
 /** Files of the journal that nobody needs are overwritten, and what they held is never believed. */
+@Tag("integration")
 class JournalTest {
   private static final StoreOptions OPTIONS =
       StoreOptions.small().withMemtableBytes(256 << 10).withMarkRounds(1_000_000);

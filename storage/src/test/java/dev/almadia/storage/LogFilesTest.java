@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyHandle;
@@ -24,6 +25,7 @@ import org.rocksdb.LevelMetaData;
 import org.rocksdb.RocksDBException;
 
 /** How payloads lie in table files: what merges cost, and how many files there are. */
+@Tag("integration")
 class LogFilesTest {
   private static final StoreOptions OPTIONS = StoreOptions.small().withMemtableBytes(256 << 10);
   private static final int PAYLOAD_BYTES = 60_000;

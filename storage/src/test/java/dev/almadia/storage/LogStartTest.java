@@ -32,12 +32,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDBException;
 
 /** A log that is cut at its start, and one that starts anew elsewhere. */
+@Tag("integration")
 class LogStartTest {
   private static final GroupConfig OTHERS = GroupConfig.ofVoters(List.of(1, 4, 5));
   private static final byte[] STATE = {4, 3, 2, 1};

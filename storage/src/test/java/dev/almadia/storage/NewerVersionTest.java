@@ -20,10 +20,12 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a newer version wrote is told from damage, stays as it is, and harms no other group. */
+@Tag("integration")
 class NewerVersionTest {
   @TempDir Path live;
 

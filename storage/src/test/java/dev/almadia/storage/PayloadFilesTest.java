@@ -34,12 +34,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Large payloads stay in the journal's files, which are freed when the logs no longer need them.
  */
+@Tag("integration")
 class PayloadFilesTest {
   private static final StoreOptions OPTIONS = StoreOptions.small().withMemtableBytes(256 << 10);
   private static final int BYTES = 15_000;

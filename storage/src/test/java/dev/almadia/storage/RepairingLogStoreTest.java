@@ -23,6 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.FlushOptions;
@@ -30,6 +31,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /** A merge meets a damaged block. Groups 2 and 6 share a family; 3 has another one. */
+@Tag("integration")
 class RepairingLogStoreTest {
   private static final StoreOptions OPTIONS = StoreOptions.small();
   private static final int MERGED_FILES = 2 * OPTIONS.level0Files();

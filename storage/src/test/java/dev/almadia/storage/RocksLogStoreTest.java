@@ -28,10 +28,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract of LogStore, one rule per test. */
+@Tag("integration")
 class RocksLogStoreTest {
   @TempDir Path directory;
   RocksLogStore store;

@@ -30,11 +30,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.FlushOptions;
 
 /** What a repair keeps of a damaged store. */
+@Tag("integration")
 class StoreRepairTest {
   private static final StoreOptions OPTIONS = StoreOptions.small();
   private static final NewReplica ALONE = new NewReplica(1, GroupConfig.ofVoters(List.of(1)));

@@ -15,11 +15,13 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.LiveFileMetaData;
 
 /** Each group has a family of its own. One has large payloads, and two have small ones. */
+@Tag("integration")
 class StoreScrubTest {
   private static final long LARGE = 1;
   private static final long SMALL = 2;

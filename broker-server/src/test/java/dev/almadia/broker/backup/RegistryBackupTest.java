@@ -23,10 +23,12 @@ import io.grpc.StatusRuntimeException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real brokers save their schemas, and lose them. */
+@Tag("integration")
 class RegistryBackupTest {
   @TempDir Path folder;
 

@@ -24,10 +24,12 @@ import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What answers about the cluster tell of clocks, disks, moves and who asked for what. */
+@Tag("integration")
 class ClusterFactsTest {
   @TempDir Path folder;
 

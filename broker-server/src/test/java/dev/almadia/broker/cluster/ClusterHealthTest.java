@@ -13,10 +13,12 @@ import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The health check covers all brokers, whichever one answers. */
+@Tag("integration")
 class ClusterHealthTest {
   @TempDir Path folder;
 

@@ -16,9 +16,11 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("integration")
 class HealthCheckTest {
   @Test
   void aStateThatCannotBeSentIsAFindingWithItsRemedy(@TempDir Path folder) throws Exception {

@@ -30,12 +30,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Orders that must not be carried out are refused at once, in one line that says what would help.
  */
+@Tag("integration")
 class InvalidAdminRequestsTest {
   @TempDir Path folder;
 

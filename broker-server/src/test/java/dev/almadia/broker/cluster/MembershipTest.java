@@ -38,11 +38,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Brokers that come, lose their disks and come back, seen through generated stubs only. */
 @Order(1)
+@Tag("integration")
 class MembershipTest {
   @TempDir Path folder;
 

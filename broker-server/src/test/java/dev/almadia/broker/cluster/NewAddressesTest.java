@@ -10,10 +10,12 @@ import dev.almadia.broker.server.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All brokers get new addresses at once, as containers do: metadata name the old ones only. */
+@Tag("integration")
 class NewAddressesTest {
   @TempDir Path folder;
 

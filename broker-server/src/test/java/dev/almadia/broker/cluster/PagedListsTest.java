@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Lists come in pages that clients of any language take: most refuse messages above 4 MiB. */
+@Tag("integration")
 class PagedListsTest {
   private static final int TOPICS = 160;
 

@@ -57,10 +57,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real brokers lose the only replica of a tiered partition, twice. Then they lose all disks. */
+@Tag("integration")
 class PartitionRestoreTest {
   private static final String TOPIC = "orders";
   private static final TopicPartition FIRST = TopicPartition.newBuilder().setTopic(TOPIC).build();

@@ -20,10 +20,12 @@ import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the settings of a broker mean for the topics that are created through it. */
+@Tag("integration")
 class TopicSettingsTest {
   @TempDir Path folder;
 

@@ -29,10 +29,12 @@ import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Majorities that are lost for good, and what is left going on alone. */
+@Tag("integration")
 class UnsafeRecoveryTest {
   @TempDir Path folder;
 

@@ -19,10 +19,12 @@ import dev.almadia.v1.TopicServiceGrpc;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Brokers that start on another directory than their own. */
+@Tag("integration")
 class WrongDiskTest {
   @TempDir Path folder;
 

@@ -21,10 +21,12 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members of a group whose brokers die, stop or are drained. */
+@Tag("integration")
 class ConsumeFailoverTest {
   private static final long PLENTY = 1 << 30;
 

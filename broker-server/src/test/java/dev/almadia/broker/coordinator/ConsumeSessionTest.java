@@ -29,10 +29,12 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member's session on real partitions, with a coordinator that does what each test says. */
+@Tag("integration")
 class ConsumeSessionTest {
   private static final long PLENTY = 1 << 30;
 

@@ -36,10 +36,12 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sessions of consumer groups on three real brokers, each test with its own topic and group. */
+@Tag("integration")
 class ConsumeTest {
   private static final long PLENTY = 1 << 30;
 

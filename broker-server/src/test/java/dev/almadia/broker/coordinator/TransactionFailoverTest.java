@@ -16,11 +16,13 @@ import dev.almadia.v1.TransactionState;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is staged or decided survives the death of brokers. */
 @Order(1)
+@Tag("integration")
 class TransactionFailoverTest {
   @Test
   void aPartitionThatIsDownAtTheCommitGetsItsPartAfterAllBrokersRestart(@TempDir Path folder)

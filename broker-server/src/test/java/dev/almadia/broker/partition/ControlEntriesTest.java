@@ -22,10 +22,12 @@ import dev.almadia.v1.RecordSet;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Entries between the records that are none: readers pass them without a word. */
+@Tag("integration")
 class ControlEntriesTest {
   private static final int ROUNDS = 6;
 

@@ -22,10 +22,12 @@ import dev.almadia.v1.WriteOutcome;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Readers of a partition whose log was cut at its start. */
+@Tag("integration")
 class CutLogTest {
   private static FetchResponse fetch(LiveCluster cluster, int broker, Position.Builder position) {
     return ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(broker))

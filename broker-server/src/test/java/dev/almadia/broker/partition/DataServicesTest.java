@@ -52,10 +52,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Unary calls and subscriptions against three brokers with real Raft, RocksDB and gRPC. */
+@Tag("integration")
 class DataServicesTest {
   private static LiveCluster cluster;
 

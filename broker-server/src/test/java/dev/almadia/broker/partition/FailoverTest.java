@@ -33,10 +33,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader is lost, or hands over, under load; clients talk to another broker. */
+@Tag("integration")
 class FailoverTest {
   @Test
   void aKilledLeaderIsLatencyToProducersAndSubscribers(@TempDir Path directory) throws Exception {

@@ -36,10 +36,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Readers that want some of the records only, against three brokers. */
+@Tag("integration")
 class FilteredReadsTest {
   private static final List<Codec> CODECS =
       List.of(Codec.CODEC_UNSPECIFIED, Codec.CODEC_GZIP, Codec.CODEC_LZ4, Codec.CODEC_ZSTD);

@@ -19,10 +19,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker that holds as many writes as it may: two of three are gone, and all writes wait. */
+@Tag("integration")
 class FullBudgetTest {
   private static final int BUDGET_BYTES = 100_000;
   private static final String HALF = "x".repeat(45_000);

@@ -20,12 +20,14 @@ import dev.almadia.v1.WriteOutcome;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Large compressed batches are inflated on the read pool, so its use shows who inflates. */
+@Tag("integration")
 class InflatedOnceTest {
   @TempDir private Path directory;
   private LiveCluster cluster;

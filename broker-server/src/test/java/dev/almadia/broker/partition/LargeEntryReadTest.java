@@ -17,9 +17,11 @@ import dev.almadia.v1.SubscribeRequest;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("integration")
 class LargeEntryReadTest {
   private static final int RECORDS = 500;
   private static final int RECORD_BYTES = 1000;

@@ -26,10 +26,12 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Subscriptions whose records are removed before they get them. */
+@Tag("integration")
 class OvertakenReadersTest {
   private static LiveCluster cluster;
 

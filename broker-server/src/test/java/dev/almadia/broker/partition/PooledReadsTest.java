@@ -13,6 +13,7 @@ import dev.almadia.v1.StoredBatch;
 import dev.almadia.v1.SubscribeRequest;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Reads from the disk and from other brokers give their memory back, and none gets the bytes of
  * another.
  */
+@Tag("integration")
 class PooledReadsTest {
   private static final String TOPIC = "pooled";
   private static final int RECORDS = 120;

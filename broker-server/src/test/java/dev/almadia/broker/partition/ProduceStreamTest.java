@@ -44,10 +44,12 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** ProduceStream against three brokers with real Raft, RocksDB and gRPC. */
+@Tag("integration")
 class ProduceStreamTest {
   private static final int UNREAD = 5_000;
 

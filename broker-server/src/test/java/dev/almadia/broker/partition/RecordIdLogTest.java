@@ -26,10 +26,12 @@ import dev.almadia.v1.StoredBatch;
 import dev.almadia.v1.WriteOutcome;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What partitions know of record ids when logs are cut, replicas begin anew, or news are late. */
+@Tag("integration")
 class RecordIdLogTest {
   private static final long HOUR_MS = 3_600_000;
   private static final WriteOutcome APPLIED = WriteOutcome.WRITE_OUTCOME_APPLIED;

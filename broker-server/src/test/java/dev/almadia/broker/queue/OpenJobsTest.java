@@ -32,11 +32,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Last deliveries, workers and open jobs on three real brokers. */
 @Order(1)
+@Tag("integration")
 class OpenJobsTest {
   private static TestCluster cluster;
 

@@ -44,11 +44,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Queue groups on three real brokers. */
 @Order(1)
+@Tag("integration")
 class QueueTest {
   private static TestCluster cluster;
 

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * differ from theirs, and metadata that are replayed from their first entry would have another
  * past. If this fails, a rule of applying was changed, or a default; see docs/compatibility.md.
  */
+@Tag("integration")
 class ReleasedLogsTest {
   static List<Named<ReleasedLog>> logs() throws IOException {
     List<Named<ReleasedLog>> logs = new ArrayList<>();

@@ -25,10 +25,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The topic .schemas on real brokers. The simulator's scenario schemas adds the faults. */
+@Tag("integration")
 class SchemaLogTest {
   @TempDir Path folder;
 

@@ -66,11 +66,13 @@ import java.util.Objects;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** AccessService on three brokers with certificates. Each test leaves the cluster enforced. */
+@Tag("integration")
 class AccessServiceTest {
   private static final List<Integer> BROKERS = List.of(1, 2, 3);
   private static final WhoAmIRequest WHO = WhoAmIRequest.getDefaultInstance();

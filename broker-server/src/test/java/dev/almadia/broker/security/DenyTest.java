@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ACLs on the gRPC port. There are two brokers, so one of them forwards each call. Each test has a
  * certificate and a topic of one name.
  */
+@Tag("integration")
 class DenyTest {
   private static final String BATCH = " batch {records {records {value: 'x'}}}";
   private static TestCluster cluster;

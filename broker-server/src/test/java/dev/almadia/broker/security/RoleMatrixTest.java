@@ -38,6 +38,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * both, so once to the leader and once through another broker.
  */
 @Order(1)
+@Tag("integration")
 class RoleMatrixTest {
   private static final String BATCH = "batch {records {records {value: 'x'}}}";
   private static final Map<Character, String> ROLES =

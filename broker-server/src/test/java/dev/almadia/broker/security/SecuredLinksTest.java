@@ -31,12 +31,14 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A cluster that forms with certificates: joining, renewal, and brokers with the wrong certificate.
  */
+@Tag("integration")
 class SecuredLinksTest {
   @TempDir static Path folder;
   private static TestCluster cluster;

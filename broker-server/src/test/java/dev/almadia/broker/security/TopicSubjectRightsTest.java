@@ -12,9 +12,11 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("integration")
 class TopicSubjectRightsTest {
   private static final String NAMING =
       "topic {topic: 'mine' partitions: 1 config {schema_value_subject: '%s'}} ";

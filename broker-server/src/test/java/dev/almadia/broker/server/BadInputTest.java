@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,7 @@ import org.junit.jupiter.params.provider.FieldSource;
  * that names what is wrong, comes soon, and harms nothing: afterwards produce and fetch work.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("integration")
 class BadInputTest {
   private static final MethodDescriptor<OpaqueProduceRequest, ProduceResponse> PRODUCE_BYTES =
       ProducerServiceGrpc.getProduceMethod().toBuilder(

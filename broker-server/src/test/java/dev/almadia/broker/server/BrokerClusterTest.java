@@ -38,10 +38,12 @@ import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three brokers, from the first leader to the last restart, seen through generated stubs only. */
+@Tag("integration")
 public class BrokerClusterTest {
   @TempDir Path folder;
 

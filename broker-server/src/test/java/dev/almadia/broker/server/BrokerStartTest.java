@@ -46,11 +46,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What stands in the way of a start, and what a started broker shows to machines. */
 @Order(1)
+@Tag("integration")
 class BrokerStartTest {
   @TempDir Path folder;
 

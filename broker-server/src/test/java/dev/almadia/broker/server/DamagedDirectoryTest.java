@@ -28,11 +28,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real brokers whose journal or metadata is damaged. */
 @Order(1)
+@Tag("integration")
 class DamagedDirectoryTest {
   @TempDir Path folder;
 

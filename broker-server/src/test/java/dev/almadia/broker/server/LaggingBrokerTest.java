@@ -47,11 +47,13 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker whose metadata lag says "not found" about nothing that exists. */
 @SuppressWarnings("try")
+@Tag("integration")
 class LaggingBrokerTest {
   /** The test holds the broker back for this long, so a call with this deadline cannot succeed. */
   private static final Duration HELD = Duration.ofSeconds(1);

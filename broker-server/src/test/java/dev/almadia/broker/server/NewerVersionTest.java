@@ -18,10 +18,12 @@ import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthRequest;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker that goes back to an older version, on a disk that a newer one has written. */
+@Tag("integration")
 class NewerVersionTest {
   private static final String ADVICE = "written by a newer version: install the version that";
   private static final int KIND = 9;

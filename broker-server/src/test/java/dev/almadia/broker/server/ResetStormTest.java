@@ -5,12 +5,14 @@ import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Clients that begin calls and end them at once, in numbers. */
 @Isolated("resets are counted per second, so they must come as fast as they are meant to")
+@Tag("integration")
 class ResetStormTest {
   @TempDir Path folder;
 

@@ -28,11 +28,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands and the Java client against brokers that enforce security. */
+@Tag("integration")
 class SecureClusterTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster().secured();
   private static final Record RECORD =

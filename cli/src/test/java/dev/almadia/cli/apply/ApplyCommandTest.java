@@ -22,11 +22,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code apply} and {@code topics export} against real brokers. */
+@Tag("integration")
 class ApplyCommandTest {
   @RegisterExtension private static final RealCluster CLUSTER = new RealCluster();
 

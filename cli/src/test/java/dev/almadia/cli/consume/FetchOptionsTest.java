@@ -11,10 +11,12 @@ import dev.almadia.cli.testing.RealCluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Checks filters, follower reads and the reaction to data loss in {@code consume}. */
+@Tag("integration")
 class FetchOptionsTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

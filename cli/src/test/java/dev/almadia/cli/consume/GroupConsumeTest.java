@@ -33,11 +33,13 @@ import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Consumer groups as users meet them: the command and the client against real brokers. */
 @Order(1)
+@Tag("integration")
 class GroupConsumeTest {
 
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();

@@ -7,9 +7,11 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.RealCluster;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("integration")
 class GroupCleanupCommandsTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

@@ -22,11 +22,13 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One real broker mirrors another. Each test has its own topic and mirror. */
 @Order(1)
+@Tag("integration")
 class MirrorsCommandTest {
   /** Above any int. */
   private static final long SKIP = 5_000_000_000L;

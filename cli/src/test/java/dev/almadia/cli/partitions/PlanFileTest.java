@@ -11,11 +11,13 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A plan file moves the partitions that its author meant, or gets a message that says why not. */
+@Tag("integration")
 class PlanFileTest {
   private static final String MOVE = "{'topic':'orders','partition':3,'brokerIds':[1,2]}";
 

@@ -55,10 +55,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Java client's spans, with the OpenTelemetry SDK and real brokers. */
+@Tag("integration")
 class ClientTracingTest {
   private static final Duration WAIT = Duration.ofMillis(10);
   private static final String OUTCOME = "messaging.almadia.outcome";

@@ -35,10 +35,12 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Java client's transactions against real brokers. */
+@Tag("integration")
 class ClientTransactionsTest {
   private static final Duration WAIT = Duration.ofMillis(50);
   private static final int PARTITIONS = 3;

@@ -24,10 +24,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A producer that goes straight to the leaders, with three real brokers. */
+@Tag("integration")
 class DirectProduceTest {
   private static final int PARTITIONS = 6;
   private static final int KEYS = 50;

@@ -20,10 +20,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Short-lived producers, such as those of a cron job, push a running one out of the partitions. */
+@Tag("integration")
 class EvictedProducerTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

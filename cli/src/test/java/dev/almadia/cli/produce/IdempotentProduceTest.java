@@ -18,11 +18,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Producers with a name, as users meet them: the command and the client against real brokers. */
+@Tag("integration")
 class IdempotentProduceTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
   @TempDir private static Path folder;

@@ -21,12 +21,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A person finds a stuck job, sees why, and sends it again. */
+@Tag("integration")
 class QueueOperationsTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

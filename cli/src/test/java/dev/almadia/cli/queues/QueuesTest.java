@@ -39,6 +39,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and all share a dead-letter topic.
  */
 @Order(1)
+@Tag("integration")
 class QueuesTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

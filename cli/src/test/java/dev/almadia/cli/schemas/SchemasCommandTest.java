@@ -24,12 +24,14 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The schemas commands, and records in and out as JSON, against real brokers. */
+@Tag("integration")
 class SchemasCommandTest {
   private static final Path STORE = org.assertj.core.util.Files.newTemporaryFolder().toPath();
 

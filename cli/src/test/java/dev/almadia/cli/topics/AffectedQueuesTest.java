@@ -4,9 +4,11 @@ package dev.almadia.cli.topics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.cli.testing.RealCluster;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("integration")
 class AffectedQueuesTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

@@ -9,10 +9,12 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.RealCluster;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What the manual says of compacted topics, on three real brokers. */
+@Tag("integration")
 class CompactionCommandsTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

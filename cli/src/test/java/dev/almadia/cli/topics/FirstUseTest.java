@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.RealCluster;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("integration")
 class FirstUseTest {
   @RegisterExtension
   static final RealCluster OPEN = new RealCluster().with("auto-create-partitions", "1");

@@ -16,6 +16,7 @@ import java.util.List;
 import org.assertj.core.util.Files;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What the manual says of tiering, on three real brokers that share a directory. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("integration")
 class TieringCommandsTest {
   private static final Path STORE = Files.newTemporaryFolder().toPath();
   private static final ObjectStore OBJECTS = new StoreAddress("file:" + STORE, "", "", "").open();

@@ -54,10 +54,12 @@ import java.util.function.IntBinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Commands and clients on real brokers while their topic grows. */
+@Tag("integration")
 class TopicGrowthTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

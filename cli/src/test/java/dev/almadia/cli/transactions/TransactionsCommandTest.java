@@ -34,10 +34,12 @@ import io.grpc.Metadata;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Transactions as an operator sees them, on real brokers. */
+@Tag("integration")
 class TransactionsCommandTest {
 
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();

@@ -22,12 +22,14 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compiles the code blocks of the Java client's README, and runs them in the page's order. */
+@Tag("integration")
 class ReadmeTest {
   @RegisterExtension static final AlmadiaExtension ALMADIA = AlmadiaExtension.oneBroker();
 

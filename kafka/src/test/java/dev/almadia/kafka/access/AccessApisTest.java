@@ -79,6 +79,7 @@ import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,6 +88,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Passwords, ACLs and quotas through Kafka's admin client, and the roles that the newer APIs need.
  */
+@Tag("integration")
 class AccessApisTest {
   private static final String PASSWORD = "correct horse";
   private static KafkaCluster cluster;

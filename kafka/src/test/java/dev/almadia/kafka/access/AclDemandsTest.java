@@ -65,10 +65,12 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each API demands the operation that Kafka demands, also in the gRPC calls that it makes. */
+@Tag("integration")
 class AclDemandsTest {
   private static final Pattern REFUSAL = Pattern.compile("rrorCode=(29|30|31|53)\\b");
   private static final Map<String, String> NAMES =

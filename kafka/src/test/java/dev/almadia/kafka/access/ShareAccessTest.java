@@ -50,10 +50,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The rights and quotas of share consumers. Each test has a user and a group of one name. */
+@Tag("integration")
 class ShareAccessTest {
   private static KafkaCluster cluster;
   private static AccessServiceGrpc.AccessServiceBlockingStub access;

@@ -41,6 +41,7 @@ import org.apache.kafka.common.protocol.types.Struct;
 import org.apache.kafka.common.requests.ResponseHeader;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Requests whose keys have one hash code get complete answers. A handler that fills its response
  * without {@link KeyedRows} needs 40 billion probes for them, so its client gives up.
  */
+@Tag("integration")
 class CollidingKeysTest {
   /** Kafka's collections grow at 6,142 rows. */
   private static final int COUNT = 6_200;

@@ -14,9 +14,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("integration")
 class MissingTopicTest {
   @Test
   void anyBrokerNamesATopicThatAClientWaitsForUntilItExists(@TempDir Path folder) throws Exception {

@@ -55,11 +55,13 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Kafka port of a broker whose metadata lag. */
 @SuppressWarnings("try")
+@Tag("integration")
 class UnknownNamesTest {
   private static final String PASSWORD = "a long enough password";
   private static final String SCRAM = "SCRAM-SHA-256";

@@ -55,6 +55,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +65,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Every reader over one log with Kafka batches and record sets in all codecs, and with
  * transactions.
  */
+@Tag("integration")
 class BothFormsTest {
   private static final int PER_BATCH = 7;
   private static final List<Codec> CODECS =

@@ -32,12 +32,14 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's clients on topics whose values are JSON integers with the schema id 1. */
+@Tag("integration")
 class CheckedTopicTest {
   private static final String VALIDATION = "confluent.value.schema.validation";
   private static final String PREFIX = "\0\0\0\0\1";

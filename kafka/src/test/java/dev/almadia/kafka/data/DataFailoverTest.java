@@ -36,6 +36,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.awaitility.core.ConditionFactory;
 import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Records and producers on three brokers: across a failover, a trim, a restart as proxies, and a
  * lost majority.
  */
+@Tag("integration")
 class DataFailoverTest {
   private static final int MIB = 1 << 20;
   private static final int PARTITIONS = 3;

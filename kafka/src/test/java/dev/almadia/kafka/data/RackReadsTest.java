@@ -15,10 +15,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consumers with {@code client.rack}. */
+@Tag("integration")
 class RackReadsTest {
   @Test
   void aConsumerReadsFromTheFollowerInItsRack(@TempDir Path folder) throws Exception {

@@ -27,10 +27,12 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Several consumers read the same records from the disk. */
+@Tag("integration")
 class RepeatedFetchTest {
   private static final int RECORDS = 200;
   private static final int VALUE_BYTES = 50_000;

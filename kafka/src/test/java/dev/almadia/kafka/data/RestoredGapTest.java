@@ -34,10 +34,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A topic that was compacted before its first upload can be restored up to a removed record. */
+@Tag("integration")
 class RestoredGapTest {
   private static final String TABLE = "table";
   private static final TopicPartition COPY = new TopicPartition("copy", 0);

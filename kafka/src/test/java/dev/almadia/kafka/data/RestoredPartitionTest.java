@@ -18,10 +18,12 @@ import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.UnsafeRecoverRequest;
 import java.nio.file.Path;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What running clients meet after a partition was restored in place. */
+@Tag("integration")
 class RestoredPartitionTest {
   private static final int MIB = 1 << 20;
 

@@ -15,10 +15,12 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's configs of tiered storage. */
+@Tag("integration")
 class TieredTopicTest {
   private static final ConfigResource TOPIC =
       new ConfigResource(ConfigResource.Type.TOPIC, "orders");

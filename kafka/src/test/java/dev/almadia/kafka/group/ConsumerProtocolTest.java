@@ -31,12 +31,14 @@ import org.apache.kafka.common.errors.UnsupportedAssignorException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's consumer with {@code group.protocol=consumer}. */
+@Tag("integration")
 class ConsumerProtocolTest {
   private static KafkaCluster cluster;
   private final Clients clients = new Clients(cluster.clientConfig());

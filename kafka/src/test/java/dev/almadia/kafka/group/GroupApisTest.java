@@ -62,6 +62,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -69,6 +70,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Each version of the group APIs on a secured broker. The reader has rights to the topic "open" and
  * the groups "my team/*".
  */
+@Tag("integration")
 class GroupApisTest {
   private static final int VERSIONS = 11;
   private static final Map<String, Uuid> TOPIC_IDS = new HashMap<>();

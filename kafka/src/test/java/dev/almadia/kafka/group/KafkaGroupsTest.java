@@ -59,10 +59,12 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's own consumers and admin client against real brokers. */
+@Tag("integration")
 class KafkaGroupsTest {
   private static final TopicPartition FIRST = new TopicPartition("orders", 0);
   private static KafkaCluster cluster;

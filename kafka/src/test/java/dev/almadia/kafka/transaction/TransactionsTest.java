@@ -50,12 +50,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's transactional producer on three brokers, with readers on both ports. */
+@Tag("integration")
 class TransactionsTest {
   private static KafkaCluster cluster;
   private final Clients clients = new Clients(cluster.clientConfig());

@@ -17,10 +17,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** protoc is the twin of parser and printer, and protobuf-java that of records. */
+@Tag("integration")
 class ProtocTwinTest {
   private static final int SEEDS = Integer.getInteger("protobuf.seeds", 30);
 

@@ -32,6 +32,7 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 
 /** The real client against scripted servers on loopback. The test decides when time passes. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("integration")
 class S3StoreTest {
   private static final Duration SILENCE = Duration.ofMillis(10);
   private static final Content SMALL = Content.of(new byte[1]);

@@ -25,11 +25,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Data directories that are put back to a copy. */
 @Order(1)
+@Tag("integration")
 class DiskRollbackHandlerTest {
   @TempDir Path folder;
 

@@ -35,6 +35,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * When a leader trusts a forwarder's scan. The batch cannot be inflated, so a leader that tries
  * answers MALFORMED_RECORDS.
  */
+@Tag("integration")
 class ForwardedScanTest {
   private static final String INFLATED = "MALFORMED_RECORDS";
   private static final String APPENDED = "appended";

@@ -36,10 +36,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Producers that name themselves and resend, seen through generated stubs only. */
+@Tag("integration")
 class IdempotentProduceTest {
   private static final WriteOutcome APPLIED = WriteOutcome.WRITE_OUTCOME_APPLIED;
   private static final WriteOutcome DUPLICATE = WriteOutcome.WRITE_OUTCOME_DUPLICATE;

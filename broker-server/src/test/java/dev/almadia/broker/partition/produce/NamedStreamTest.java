@@ -26,11 +26,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams of producers with a name that names the partition too; through generated stubs only. */
 @Order(1)
+@Tag("integration")
 class NamedStreamTest {
   private static final WriteOutcome APPLIED = WriteOutcome.WRITE_OUTCOME_APPLIED;
   private static final WriteOutcome DUPLICATE = WriteOutcome.WRITE_OUTCOME_DUPLICATE;

@@ -55,10 +55,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Record ids of producers that number their records, seen through generated stubs only. */
+@Tag("integration")
 class NumberedRecordIdTest {
   private static final long HOUR_MS = 3_600_000;
   private static final int IDS_MAX = 300;

@@ -30,10 +30,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Producers that are opened, and so end their earlier instances; through generated stubs only. */
+@Tag("integration")
 class OpenProducerTest {
   @TempDir Path folder;
 

@@ -30,10 +30,12 @@ import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Producers are looked up, listed and fenced, over any broker. */
+@Tag("integration")
 class ProducerQueriesTest {
   @TempDir static Path folder;
   private static TestCluster cluster;

@@ -47,10 +47,12 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Records that are known by their ids, seen through generated stubs only. */
+@Tag("integration")
 class RecordIdTest {
   private static final long HOUR_MS = 3_600_000;
   private static final WriteOutcome APPLIED = WriteOutcome.WRITE_OUTCOME_APPLIED;

@@ -29,10 +29,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams of producers that leave the partition to the broker; through generated stubs only. */
+@Tag("integration")
 class RoutedStreamTest {
   private static final int PARTITIONS = 4;
   private static final WriteOutcome APPLIED = WriteOutcome.WRITE_OUTCOME_APPLIED;

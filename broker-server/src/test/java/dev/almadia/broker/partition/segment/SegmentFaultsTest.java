@@ -39,10 +39,12 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real brokers whose segments are damaged, lost, or have no room. */
+@Tag("integration")
 class SegmentFaultsTest {
   private static final String TOPIC = "table";
 

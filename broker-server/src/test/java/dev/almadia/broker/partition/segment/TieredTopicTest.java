@@ -35,11 +35,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real brokers whose object store is a directory. */
 @Order(1)
+@Tag("integration")
 class TieredTopicTest {
   private static final String TOPIC = "orders";
 

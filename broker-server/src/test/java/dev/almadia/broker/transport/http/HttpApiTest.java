@@ -48,10 +48,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The HTTP API of a real broker. */
+@Tag("integration")
 class HttpApiTest {
   private static final String LINES = "content-type: application/x-ndjson";
   private static final String EVENTS = "accept: text/event-stream";

@@ -17,11 +17,13 @@ import java.util.zip.DeflaterOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What webhooks, log shippers and CloudEvents libraries send. */
+@Tag("integration")
 class HttpSendersTest {
   private static final String LINES = "content-type: application/x-ndjson";
 

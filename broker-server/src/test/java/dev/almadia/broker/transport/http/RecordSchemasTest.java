@@ -17,10 +17,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The parameters encode and decode of the record and queue routes. */
+@Tag("integration")
 class RecordSchemasTest {
   private static final String ORDER = "{type:record,name:Order,fields:[{name:id,type:long}]}";
 

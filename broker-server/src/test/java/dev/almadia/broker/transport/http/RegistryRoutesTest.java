@@ -16,6 +16,7 @@ import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Confluent's registry API on real brokers. Broker 1 has the settings of the Helm chart, and the
  * routes of broker 2 are read-only. JSON in these tests needs no quotes.
  */
+@Tag("integration")
 class RegistryRoutesTest {
   private static final String INT = "{schema:'\"int\"'}";
   private static final String LONG = "{schema:'\"long\"'}";

@@ -31,10 +31,12 @@ import java.util.Map;
 import javax.net.SocketFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The HTTP port of one broker that enforces security. */
+@Tag("integration")
 class SecuredHttpTest {
   private static final String ACCESS = "POST /almadia.v1.AccessService/";
   private static final String WHO = "GET /almadia.v1.AccessService/WhoAmI";

@@ -17,10 +17,12 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Host names that Docker Compose makes. */
+@Tag("integration")
 class HostNamesTest {
   /** A process of its own, as Java reads its file of hosts once. */
   @Test

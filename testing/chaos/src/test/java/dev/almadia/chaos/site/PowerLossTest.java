@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The store of a broker on a disk that loses power. A few rounds; {@code -Dalmadia.power.rounds=200
  * -Dalmadia.power.seed=2} for more, and for others.
  */
+@Tag("integration")
 class PowerLossTest {
   /** What is there is checked as a whole each time, so it must not grow for ever. */
   private static final int ROUNDS_PER_DIRECTORY = 10;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests process, network, disk and clock faults, with {@link EchoBroker}s in place of brokers. */
 @Order(1)
+@Tag("integration")
 class SiteTest {
   /** Only a hang reaches it. */
   private static final int LONG_MILLIS = 120_000;

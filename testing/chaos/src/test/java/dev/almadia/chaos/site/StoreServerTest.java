@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The faults of the object store, as two brokers see them. */
+@Tag("integration")
 class StoreServerTest {
   /** Only a hang reaches it. */
   private static final int LONG_MILLIS = 120_000;

@@ -11,12 +11,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What users wrote for a release goes on working: docs/compatibility.md. */
+@Tag("integration")
 class ReleasedInterfaceTest {
   /** Limits whose default has risen. All that worked below the old one still works. */
   private static final Map<String, String> RAISED =

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import picocli.CommandLine.IFactory;
 
 /** {@code almadia simulate} over a simulation of nothing: output, messages, exit codes. */
 @Timeout(600)
+@Tag("integration")
 class SimulateCommandTest {
   private record Run(int exitCode, String out, String err) {}
 

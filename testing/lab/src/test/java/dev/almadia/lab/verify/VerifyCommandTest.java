@@ -19,11 +19,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code almadia verify} against real brokers, and with histories made by hand. */
+@Tag("integration")
 class VerifyCommandTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 

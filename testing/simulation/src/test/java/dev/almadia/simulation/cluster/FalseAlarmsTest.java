@@ -25,9 +25,11 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a trim or a compaction removes is not taken for damage. */
+@Tag("integration")
 class FalseAlarmsTest {
   private static final String TOPIC = "orders";
   private static final int ROUNDS = 2;

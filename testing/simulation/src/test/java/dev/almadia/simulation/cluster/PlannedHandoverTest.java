@@ -25,9 +25,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Planned changes of the leader fail no write. */
+@Tag("integration")
 class PlannedHandoverTest {
   private static final long GROUP = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
   private static final ProduceRequest WRITE =

@@ -17,12 +17,14 @@ import dev.almadia.v1.UpdateTopicRequest;
 import java.util.List;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * An upgraded broker refuses new features without the metadata leader, which may not know them.
  * Simulated brokers know all features, so the older ones are down.
  */
+@Tag("integration")
 class UnfinishedUpgradeTest {
   private static final List<Integer> OLDER = List.of(2, 3);
 

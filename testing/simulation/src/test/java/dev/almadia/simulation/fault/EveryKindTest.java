@@ -10,12 +10,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each kind on a real cluster: it begins, ends, and the cluster heals. */
 @Order(1)
+@Tag("integration")
 class EveryKindTest {
   private static final long LENGTH_NANOS = 20_000_000_000L;
   private static final Intensity SOME = new Intensity(1, 12, 30, false);

@@ -9,9 +9,11 @@ import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.net.SimNetwork;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the state that remains when one of several overlapping faults ends. */
+@Tag("integration")
 class OverlapTest {
   private static final long LATER = Long.MAX_VALUE / 2;
 

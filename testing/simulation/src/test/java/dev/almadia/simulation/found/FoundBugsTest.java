@@ -62,10 +62,12 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Minimal regression tests for bugs that the simulator found. */
+@Tag("integration")
 class FoundBugsTest {
   private static final String NAME = "orders";
 

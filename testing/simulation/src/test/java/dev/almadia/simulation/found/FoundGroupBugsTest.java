@@ -42,9 +42,11 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Minimal regression tests for consumer group bugs that the simulator found. */
+@Tag("integration")
 class FoundGroupBugsTest {
   private static final String TOPIC = "orders";
   private static final String GROUP = "readers";

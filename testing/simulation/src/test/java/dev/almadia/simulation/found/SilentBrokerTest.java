@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Test;
  * effect, because missing acknowledgements stop the other direction; simulated connections need
  * none.
  */
+@Tag("integration")
 class SilentBrokerTest {
   private static final String NAME = "orders";
   private static final int PARTITIONS = 6;

@@ -20,9 +20,11 @@ import dev.almadia.v1.TopicServiceGrpc;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scripts of brokers that start on other disks. */
+@Tag("integration")
 class SwappedDisksTest {
   private static final List<Integer> FOUNDERS = List.of(1, 2, 3);
   private static final long GROUP = MetadataImage.FIRST_PARTITION_RAFT_GROUP;

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Bugs that the simulator finds within its first seeds, so that each build proves that it can. */
 @Order(1)
+@Tag("integration")
 class FindsTest {
   private static final int SEEDS_MAX = 20;
   private static final Hunt HUNT = new Hunt(simulator(Map.of()), 1);

@@ -10,9 +10,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The harness itself, with a simulator of a few lines. */
+@Tag("integration")
 class HarnessTest {
   private static final String ENTRY = StandIn.class.getName();
 

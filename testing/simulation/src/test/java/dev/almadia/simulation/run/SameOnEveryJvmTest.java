@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * that is not where they usually are.
  */
 @Order(1)
+@Tag("integration")
 class SameOnEveryJvmTest {
   private static final int JAVA_MIN = 17;
   private static final String SEEDS = System.getProperty("almadia.jvm.seeds", "1..4");

@@ -10,8 +10,10 @@ import dev.almadia.simulation.workload.OperationCounts;
 import dev.almadia.simulation.workload.Trait;
 import java.util.EnumSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("integration")
 class CombinedScenarioTest {
   private static final int SEEDS_MAX = 30;
 

@@ -22,8 +22,10 @@ import dev.almadia.v1.TopicServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("integration")
 class ConsumeCallTest {
   private static final String TOPIC = "orders";
 
