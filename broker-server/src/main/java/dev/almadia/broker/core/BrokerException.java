@@ -2,7 +2,7 @@
 package dev.almadia.broker.core;
 
 /** Carries a {@link BrokerError} through futures; becomes a gRPC status at the edge. */
-public class BrokerException extends RuntimeException {
+public class BrokerException extends RuntimeException implements ExpectedFailure {
   private static final long serialVersionUID = 1L;
 
   private final transient BrokerError error;

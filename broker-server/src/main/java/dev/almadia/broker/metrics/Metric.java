@@ -308,6 +308,11 @@ public enum Metric {
   READ_QUEUE(Kind.GAUGE, "almadia.read.queue", "reads", "Reads that wait for a read thread"),
   READ_ACTIVE(Kind.GAUGE, "almadia.read.active", "threads", "Busy read threads"),
   TIMER_QUEUE(Kind.GAUGE, "almadia.timer.queue", "tasks", "Scheduled timer tasks"),
+  INCIDENTS(
+      Kind.COUNTER,
+      "almadia.incidents",
+      "incidents",
+      "Unexpected exceptions that the broker has survived; its log has their stack traces"),
   VIEW_LISTENED_GROUPS(
       Kind.GAUGE,
       "almadia.view.listened.groups",

@@ -5,7 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.transport.grpc.Statuses;
 import io.grpc.Context;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Helpers for asynchronous steps. They log exceptions that a future would swallow.
+ * Helpers for asynchronous steps. They give {@link Defects} what a future would swallow.
  *
  * <p>Asynchronous methods return a {@link CompletableFuture} that fails with a {@link
  * BrokerException}. It may complete on any thread, including a shard's, so continuations must not
@@ -31,6 +31,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Async {
   private static final Logger LOG = LoggerFactory.getLogger(Async.class);
+
+  private static final String STEP = "an asynchronous step";
 
   private Async() {}
 
@@ -41,7 +43,7 @@ public final class Async {
   public static void schedule(BrokerContext broker, Runnable step, long pauseMs) {
     try {
       Future<?> unused =
-          broker.timers().schedule(() -> logged(step), pauseMs, TimeUnit.MILLISECONDS);
+          broker.timers().schedule(() -> runTask(step), pauseMs, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       LOG.debug("the broker has stopped", e);
     }
@@ -65,14 +67,25 @@ public final class Async {
   /** Starts a job on a thread, and never on the caller's. What it throws becomes its outcome. */
   public static <T> CompletableFuture<T> startOn(
       Executor thread, Supplier<CompletableFuture<T>> job) {
-    return CompletableFuture.completedFuture(Ok.OK).thenComposeAsync(ok -> job.get(), thread);
+    return watched(
+        CompletableFuture.completedFuture(Ok.OK).thenComposeAsync(ok -> job.get(), thread));
   }
 
   /** Runs a step with the answer of a future or with what it failed with. */
   public static <T> void whenDone(
       CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> step) {
     CompletableFuture<T> unused =
-        future.whenComplete((answer, thrown) -> logged(() -> step.accept(answer, thrown)));
+        future.whenComplete(
+            (answer, thrown) -> {
+              if (thrown != null) {
+                Defects.current().report(STEP, thrown);
+              }
+              try {
+                step.accept(answer, thrown);
+              } catch (Throwable e) {
+                Defects.current().reportLost(STEP, e);
+              }
+            });
   }
 
   /** Runs one of two steps: with the answer of a future, or with why there is none. */
@@ -89,8 +102,37 @@ public final class Async {
         });
   }
 
+  /** Ends a chain that nobody awaits. A defect in it is reported. */
+  public static void detach(CompletableFuture<?> future) {
+    whenDone(future, (answer, thrown) -> {});
+  }
+
+  /**
+   * Returns the future itself, and reports a defect in it. For callers that go on after any
+   * failure.
+   */
+  public static <T> CompletableFuture<T> watched(CompletableFuture<T> future) {
+    detach(future);
+    return future;
+  }
+
+  /**
+   * The answer of a future, or the fallback if it fails. Only an expected failure is hidden; a
+   * defect is reported.
+   */
+  public static <T extends @Nullable Object> CompletableFuture<T> orElse(
+      CompletableFuture<T> future, T fallback) {
+    return future.exceptionally(
+        thrown -> {
+          Defects.current().report(STEP, thrown);
+          return fallback;
+        });
+  }
+
   /** All answers, in the order of their futures, when the last one is there. */
   public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
+    // The result has only one of the failures, which could hide a defect behind a refusal.
+    futures.forEach(Async::detach);
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
         .thenApply(unused -> futures.stream().map(CompletableFuture::join).toList());
   }
@@ -119,22 +161,20 @@ public final class Async {
   }
 
   /**
-   * Returns the error that a future failed with. A defect is logged, and becomes an internal error.
+   * Returns the error that a future failed with. A defect is reported, and becomes an internal
+   * error.
    */
   public static BrokerError errorOf(@Nullable Throwable thrown) {
-    BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
-    if (error == null) {
-      LOG.error("a step of a call failed", thrown);
-      return Errors.internal(0);
-    }
-    return error;
+    Throwable cause = thrown == null ? new IllegalStateException("the answer is null") : thrown;
+    BrokerError error = Statuses.errorOf(cause);
+    return error == null ? Defects.current().internalError(STEP, cause) : error;
   }
 
-  private static void logged(Runnable step) {
+  private static void runTask(Runnable step) {
     try {
       step.run();
-    } catch (RuntimeException e) {
-      LOG.error("a step of a call failed", e);
+    } catch (Throwable e) {
+      Defects.current().reportUncaught(STEP, e);
     }
   }
 

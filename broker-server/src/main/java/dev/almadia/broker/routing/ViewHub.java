@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.raft.shard.GroupView;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Passes changed views of Raft groups to listeners. Shard threads publish; any thread may listen.
  */
 public final class ViewHub {
-  private static final Logger LOG = LoggerFactory.getLogger(ViewHub.class);
-
   private final Map<Long, CopyOnWriteArrayList<Consumer<GroupView>>> listeners =
       new ConcurrentHashMap<>();
 
@@ -28,7 +25,7 @@ public final class ViewHub {
         listener.accept(view);
       } catch (RuntimeException e) {
         // One reader's defect must not stop the shard, which is everybody's.
-        LOG.error("a listener of Raft group {} failed", view.groupId(), e);
+        Defects.current().reportLost("a listener of a Raft group", e);
       }
     }
   }

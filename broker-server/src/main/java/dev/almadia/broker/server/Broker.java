@@ -12,6 +12,8 @@ import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.config.Version;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.metrics.MetricsPage;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.security.tls.BrokerTls;
@@ -97,6 +99,7 @@ public final class Broker {
   private final FatalHandler fatalHandler;
   private final PrometheusMeterRegistry meters =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final Defects defects = new Defects(this::onFatal);
   private final DataDirectory directory;
   private final RepairingLogStore store;
   private final RunningBroker running;
@@ -137,27 +140,32 @@ public final class Broker {
     this.store = store;
     BrokerMeters.registerProcess(meters);
     BrokerMeters.register(meters, store.counters());
-    grpcSecurity = new GrpcSecurity(tls, this::peerPolicy, meters);
-    peerLoops = new GrpcLoops("almadia-" + config.brokerId() + "-peers", EventLoops.countPerPort());
-    clientLoops =
-        new GrpcLoops("almadia-" + config.brokerId() + "-clients", EventLoops.countPerPort());
-    SystemPlatform platform =
-        new SystemPlatform(
-            config,
-            meters,
-            grpcSecurity,
-            new SystemPlatform.Loops(peerLoops, clientLoops),
-            listenMs,
-            this::onFatal);
-    running =
-        new RunningBroker(
-            config,
-            new RunningBroker.Base(identity(directory), store, segments, meters, platform),
-            this::onFatal,
-            new RunningBroker.Restarts(this::restartEmpty, this::restart));
-    store.counters().setSyncListener(running.measurements().latencies().logSync()::record);
-    services = new BrokerServices(config, running);
-    health = new HealthService(services.forClients(), () -> running.isReady() && isDiskUsable());
+    Metric.INCIDENTS.read(meters, defects, Defects::count);
+    Defects.Scope scope = defects.attach();
+    try (scope) {
+      grpcSecurity = new GrpcSecurity(tls, this::peerPolicy, meters);
+      peerLoops =
+          new GrpcLoops("almadia-" + config.brokerId() + "-peers", EventLoops.countPerPort());
+      clientLoops =
+          new GrpcLoops("almadia-" + config.brokerId() + "-clients", EventLoops.countPerPort());
+      SystemPlatform platform =
+          new SystemPlatform(
+              config,
+              meters,
+              grpcSecurity,
+              new SystemPlatform.Loops(peerLoops, clientLoops),
+              listenMs,
+              this::onFatal);
+      running =
+          new RunningBroker(
+              config,
+              new RunningBroker.Base(identity(directory), store, segments, meters, platform),
+              this::onFatal,
+              new RunningBroker.Restarts(this::restartEmpty, this::restart));
+      store.counters().setSyncListener(running.measurements().latencies().logSync()::record);
+      services = new BrokerServices(config, running);
+      health = new HealthService(services.forClients(), () -> running.isReady() && isDiskUsable());
+    }
   }
 
   static BrokerIdentity identity(DataDirectory directory) {
@@ -272,7 +280,8 @@ public final class Broker {
       return start(config, fatalHandler, logFamilies, listenMs, -1);
     }
     Broker broker = new Broker(config, fatalHandler, directory, store, segments, tls, listenMs);
-    try {
+    Defects.Scope scope = broker.defects.attach();
+    try (scope) {
       broker.open();
       return broker;
     } catch (StartupException | RuntimeException e) {
@@ -368,6 +377,10 @@ public final class Broker {
   /** The broker's parts, for those who watch a state of theirs. */
   RunningBroker running() {
     return running;
+  }
+
+  Defects defects() {
+    return defects;
   }
 
   void reloadCertificates() {
@@ -497,6 +510,10 @@ public final class Broker {
       awaitQuietly();
       return;
     }
+    defects.run(this::handOverAndClose);
+  }
+
+  private void handOverAndClose() {
     LOG.info("broker {} stops", config.brokerId());
     running.beginShutdown();
     health.refresh();
@@ -556,11 +573,12 @@ public final class Broker {
       awaitQuietly();
       return;
     }
-    close();
+    defects.run(this::close);
   }
 
   /** Closes the ports first, so that no more messages leave. */
   private void close() {
+    defects.beginStop();
     running.beginStop();
     shutdownNow(publicServer);
     shutdownNow(internalServer);
@@ -643,7 +661,7 @@ public final class Broker {
     ended.await();
   }
 
-  /** Handles a failed write or a broken invariant. Runs on the failing thread, which then ends. */
+  /** Handles a failed write or a broken invariant. Runs on the failing thread. */
   private void onFatal(String agent, Throwable cause) {
     if (ending.get() && FullDisk.isCause(cause)) {
       LOG.warn("broker {} stops while an unacknowledged write waits for space", config.brokerId());

@@ -2,6 +2,7 @@
 package dev.almadia.broker.server;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.storage.objects.ObjectStore;
@@ -59,7 +60,10 @@ final class ObjectPools implements ObjectRequests, AutoCloseable {
               IDLE_SECONDS,
               TimeUnit.SECONDS,
               new LinkedBlockingQueue<>(WAITING_MAX),
-              Pools.named(threadPrefix + "objects-" + lane.name().toLowerCase(Locale.ROOT) + "-"));
+              Defects.current()
+                  .threads(
+                      Pools.named(
+                          threadPrefix + "objects-" + lane.name().toLowerCase(Locale.ROOT) + "-")));
       pool.allowCoreThreadTimeOut(true);
       pools.put(lane, pool);
     }

@@ -2,9 +2,10 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.metrics.Metric;
-import dev.almadia.broker.transport.grpc.IncidentLog;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -15,37 +16,29 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * The broker's thread pools besides shards and event loops. Blocking reads have a bounded pool and
  * queue; a full queue refuses a read at once. Links have their own timer thread, so that no other
  * task can delay a reconnect.
  *
- * <p>An Error, such as exhausted direct memory, ends the broker. Otherwise it would silently stop a
- * periodic task or leave a call unanswered. An exception is logged, and a periodic task runs again.
- * All threads start at once, because a later start could fail at a limit of threads.
+ * <p>What a task throws goes to {@link Defects#reportUncaught}, and a periodic task runs again. All
+ * threads start at once, because a later start could fail at a limit of threads.
  */
 final class Pools implements AutoCloseable {
   private static final long CLOSE_MS = 2000;
 
-  private final IncidentLog incidents = new IncidentLog(LoggerFactory.getLogger(Pools.class));
+  private final Defects defects;
   private final ThreadPoolExecutor reads;
   private final ScheduledThreadPoolExecutor timers;
   private final ScheduledThreadPoolExecutor links;
   private final ScheduledThreadPoolExecutor segments;
   private final ScheduledThreadPoolExecutor space;
   private final ScheduledThreadPoolExecutor notes;
-  private final BiConsumer<String, Throwable> onError;
 
-  Pools(
-      String prefix,
-      BrokerConfig.Threads threads,
-      MeterRegistry meters,
-      BiConsumer<String, Throwable> onError) {
-    this.onError = onError;
+  Pools(String prefix, BrokerConfig.Threads threads, MeterRegistry meters, Defects defects) {
+    this.defects = defects;
     reads =
         new ThreadPoolExecutor(
             threads.readThreads(),
@@ -53,13 +46,8 @@ final class Pools implements AutoCloseable {
             0,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(threads.readQueueMax()),
-            named(prefix + "read-"),
-            new ThreadPoolExecutor.AbortPolicy()) {
-          @Override
-          protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
-            check(thrown);
-          }
-        };
+            defects.threads(named(prefix + "read-")),
+            new ThreadPoolExecutor.AbortPolicy());
     reads.prestartAllCoreThreads();
     timers = timer(prefix + "timer-");
     links = timer(prefix + "links-");
@@ -71,13 +59,9 @@ final class Pools implements AutoCloseable {
     Metric.TIMER_QUEUE.read(meters, timers, pool -> pool.getQueue().size());
   }
 
-  private void check(@Nullable Throwable thrown) {
-    String thread = Thread.currentThread().getName();
-    if (thrown instanceof Error) {
-      onError.accept(thread, thrown);
-    } else if (thrown != null && !timers.isShutdown()) {
-      var unused = incidents.report(thread, thrown);
-    }
+  /** A timer keeps an exception in the task's future, where the thread's handler never sees it. */
+  private void check(Throwable thrown) {
+    defects.uncaughtException(Thread.currentThread(), thrown);
   }
 
   /** An exception would cancel all later runs of a periodic task. */
@@ -93,7 +77,7 @@ final class Pools implements AutoCloseable {
 
   private ScheduledThreadPoolExecutor timer(String name) {
     ScheduledThreadPoolExecutor timer =
-        new ScheduledThreadPoolExecutor(1, named(name)) {
+        new ScheduledThreadPoolExecutor(1, defects.threads(named(name))) {
           @Override
           public ScheduledFuture<?> scheduleWithFixedDelay(
               Runnable task, long first, long delay, TimeUnit unit) {
@@ -112,7 +96,7 @@ final class Pools implements AutoCloseable {
               try {
                 Object ignored = done.get();
               } catch (ExecutionException e) {
-                check(e.getCause());
+                check(Objects.requireNonNullElse(e.getCause(), e));
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }

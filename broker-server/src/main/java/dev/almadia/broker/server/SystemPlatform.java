@@ -5,6 +5,7 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.security.tls.BrokerTls;
@@ -56,8 +57,7 @@ public final class SystemPlatform implements Platform {
    * Creates the thread pools of one broker.
    *
    * @param listensBeforeFormingMs see {@link #listensBeforeFormingMs}
-   * @param onFailure called with thread name and cause if an agent throws, or a task throws an
-   *     Error
+   * @param onFailure called with thread name and cause if an agent throws
    */
   public SystemPlatform(
       BrokerConfig config,
@@ -72,7 +72,7 @@ public final class SystemPlatform implements Platform {
     this.meters = meters;
     this.security = security;
     this.loops = loops;
-    pools = new Pools(prefix, config.threads(), meters, onFailure);
+    pools = new Pools(prefix, config.threads(), meters, Defects.current());
     objects = new ObjectPools(prefix, config.objects().address(), config.data());
     probe = new ProbeFile(config.data());
     threads = new AgentThreads(prefix, loops.peers().onlyLoop(), onFailure);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.raft.shard.RaftAgent;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -25,6 +26,7 @@ final class ThreadAgent implements AgentThreads.Runner {
     this.agent = agent;
     this.onFailure = onFailure;
     thread = new Thread(this::run, threadName);
+    thread.setUncaughtExceptionHandler(Defects.current());
     thread.setDaemon(false);
   }
 

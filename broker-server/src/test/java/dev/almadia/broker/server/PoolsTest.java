@@ -7,6 +7,7 @@ import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.metrics.Defects;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
@@ -29,7 +30,9 @@ class PoolsTest {
             "almadia-1-",
             new BrokerConfig.Threads(1, 1, 10),
             new SimpleMeterRegistry(),
-            (thread, thrown) -> failures.add(thread + " " + thrown.getClass().getSimpleName()))) {
+            new Defects(
+                (thread, thrown) ->
+                    failures.add(thread + " " + thrown.getClass().getSimpleName())))) {
       pools.reads().execute(PoolsTest::runOutOfMemory);
       assertThat(failures.poll(HANG_MS, TimeUnit.MILLISECONDS))
           .isEqualTo("almadia-1-read-1 OutOfMemoryError");
@@ -51,7 +54,7 @@ class PoolsTest {
             "almadia-1-",
             new BrokerConfig.Threads(1, 1, 10),
             new SimpleMeterRegistry(),
-            (thread, thrown) -> {})) {
+            new Defects((thread, thrown) -> {}))) {
       pools.links().execute(() -> await().until(pools.links()::isShutdown));
       closing = pools.links().schedule(() -> {}, 0, TimeUnit.MILLISECONDS);
     }
@@ -67,7 +70,7 @@ class PoolsTest {
             "almadia-1-",
             new BrokerConfig.Threads(1, 1, 10),
             new SimpleMeterRegistry(),
-            (thread, thrown) -> failures.add(thread))) {
+            new Defects((thread, thrown) -> failures.add(thread)))) {
       var unused =
           pools
               .timers()
@@ -89,7 +92,7 @@ class PoolsTest {
             "almadia-1-",
             new BrokerConfig.Threads(1, 1, 10),
             new SimpleMeterRegistry(),
-            (thread, thrown) -> {})) {
+            new Defects((thread, thrown) -> {}))) {
       var unused =
           pools
               .timers()

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorNote;
 import java.io.File;
@@ -81,6 +82,7 @@ final class SourceClient implements AutoCloseable {
     this.mirror = mirror;
     this.settingsNow = settingsNow;
     thread = new Thread(this::run, threadName);
+    thread.setUncaughtExceptionHandler(Defects.current());
     thread.setDaemon(true);
     thread.start();
   }

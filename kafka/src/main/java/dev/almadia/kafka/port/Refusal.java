@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
+import dev.almadia.broker.core.ExpectedFailure;
+
 /** Ends a connection. Kafka's protocol has no response for these cases. */
-public final class Refusal extends RuntimeException {
+public final class Refusal extends RuntimeException implements ExpectedFailure {
   /** Why a connection ends; a label of the port's metrics. */
   public enum Reason {
     MALFORMED,

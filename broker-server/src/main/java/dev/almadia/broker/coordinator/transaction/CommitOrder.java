@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.transaction;
 
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.DecideResponse;
@@ -14,8 +15,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Holds a commit back until the one that it follows has been proposed. Pipelined commits overtake
@@ -25,8 +24,6 @@ import org.slf4j.LoggerFactory;
  * <p>This only saves time: the log checks the order itself. Any thread.
  */
 final class CommitOrder {
-  private static final Logger LOG = LoggerFactory.getLogger(CommitOrder.class);
-
   /** The commit before may never come here, because an earlier leader has decided it. */
   private static final long HOLD_MS = 500;
 
@@ -34,7 +31,8 @@ final class CommitOrder {
 
   private final BrokerContext broker;
   private final SynchronizationContext sync =
-      new SynchronizationContext((thread, thrown) -> LOG.error("A commit failed", thrown));
+      new SynchronizationContext(
+          (thread, thrown) -> Defects.current().reportLost("the order of commits", thrown));
 
   /** The latest commits that are in a log or on their way there, the oldest first. */
   private final Set<String> proposed = new LinkedHashSet<>();

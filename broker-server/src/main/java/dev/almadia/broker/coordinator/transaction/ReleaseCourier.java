@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator.transaction;
 
 import dev.almadia.broker.coordinator.core.UndeliveredDecisions;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.DecideResponse;
@@ -25,8 +26,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Brings the decisions of one coordinator to their partitions, for one term of its leader. Any
@@ -38,7 +37,6 @@ import org.slf4j.LoggerFactory;
  * starts from that log, and partitions recognise what comes twice.
  */
 final class ReleaseCourier {
-  private static final Logger LOG = LoggerFactory.getLogger(ReleaseCourier.class);
   private static final int RETRY_MS = 50;
 
   /** Confirmations of this long share one entry. */
@@ -64,7 +62,8 @@ final class ReleaseCourier {
   private final long coordinator;
   private final long term;
   private final SynchronizationContext sync =
-      new SynchronizationContext((thread, thrown) -> LOG.error("A release failed", thrown));
+      new SynchronizationContext(
+          (thread, thrown) -> Defects.current().reportLost("the release of a transaction", thrown));
   private final UndeliveredDecisions undelivered = new UndeliveredDecisions();
 
   /** Participants with a call under way, or in the pause after one that failed. */

@@ -2,20 +2,17 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import io.grpc.SynchronizationContext;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the steps of one Subscribe or Consume stream one at a time. It has no thread: the caller
  * that finds it idle runs all queued steps. Any thread may call.
  */
 public final class StreamExecutor {
-  private static final Logger LOG = LoggerFactory.getLogger(StreamExecutor.class);
   private static final int BACKOFF_MS = 250;
 
   private final BrokerContext broker;
@@ -27,8 +24,8 @@ public final class StreamExecutor {
     this.sync =
         new SynchronizationContext(
             (thread, thrown) -> {
-              LOG.error("a step of a consumer's stream failed", thrown);
-              execute(() -> fail.accept(Errors.internal(broker.brokerId())));
+              BrokerError error = Defects.current().internalError("a consumer's stream", thrown);
+              execute(() -> fail.accept(error));
             });
   }
 

@@ -12,6 +12,7 @@ import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.ApiTokens;
 import dev.almadia.broker.metadata.core.access.Passwords;
 import dev.almadia.broker.metadata.core.access.StoredKey;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.security.SecurityRuntime;
 import dev.almadia.broker.security.audit.AuditLog;
 import dev.almadia.broker.security.tls.CertificateNames;
@@ -97,7 +98,8 @@ public final class Authenticator implements AutoCloseable {
   /** Its user bounds the queue. */
   private Executor newThread(String name) {
     ExecutorService thread =
-        Executors.newSingleThreadExecutor(new DefaultThreadFactory("almadia-jwt-" + name, true));
+        Executors.newSingleThreadExecutor(
+            Defects.current().threads(new DefaultThreadFactory("almadia-jwt-" + name, true)));
     // Starts the thread now, because a later start could fail at a limit of threads.
     thread.execute(() -> {});
     threads.add(thread);

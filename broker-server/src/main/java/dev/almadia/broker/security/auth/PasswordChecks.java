@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.Passwords;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.internal.v1.StoredPassword;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.Objects;
@@ -30,7 +31,7 @@ final class PasswordChecks implements AutoCloseable {
           1,
           TimeUnit.MINUTES,
           new ArrayBlockingQueue<>(WAITING_MAX),
-          new DefaultThreadFactory("almadia-passwords", true));
+          Defects.current().threads(new DefaultThreadFactory("almadia-passwords", true)));
 
   PasswordChecks(Supplier<AccessImage> access) {
     this.access = access;

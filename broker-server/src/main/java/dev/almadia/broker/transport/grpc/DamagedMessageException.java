@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import dev.almadia.broker.core.ExpectedFailure;
+
 /** A message between brokers was corrupted in transit. */
-final class DamagedMessageException extends RuntimeException {
+final class DamagedMessageException extends RuntimeException implements ExpectedFailure {
   private static final long serialVersionUID = 1L;
 
   private final boolean isRequest;

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metrics.Defects;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -15,9 +16,6 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Converts failures of parsers, interceptors and handlers into statuses, and refuses public calls
@@ -26,11 +24,9 @@ import org.slf4j.LoggerFactory;
  * rate-limited, and never to a client.
  */
 final class ErrorInterceptor implements ServerInterceptor {
-  private static final Logger LOG = LoggerFactory.getLogger(ErrorInterceptor.class);
   static final String PUBLIC_API = "almadia.v1.";
 
   private final Function<String, Decision<Ok>> admission;
-  private final IncidentLog incidents = new IncidentLog(LOG);
 
   /**
    * Creates the interceptor.
@@ -44,7 +40,7 @@ final class ErrorInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    MappingCall<Q, R> mapping = new MappingCall<>(call, incidents);
+    MappingCall<Q, R> mapping = new MappingCall<>(call);
     ServerCall.Listener<Q> listener;
     try {
       String method = call.getMethodDescriptor().getFullMethodName();
@@ -52,7 +48,7 @@ final class ErrorInterceptor implements ServerInterceptor {
         admission.apply(method).require();
       }
       listener = next.startCall(mapping, headers);
-    } catch (RuntimeException e) {
+    } catch (Throwable e) {
       mapping.fail(e);
       return new ServerCall.Listener<>() {};
     }
@@ -60,15 +56,14 @@ final class ErrorInterceptor implements ServerInterceptor {
   }
 
   private static final class MappingCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private final IncidentLog incidents;
+
     private boolean closed;
 
     /** Whether the handler or an interceptor threw; it then gets no more events. */
     private boolean broken;
 
-    MappingCall(ServerCall<Q, R> call, IncidentLog incidents) {
+    MappingCall(ServerCall<Q, R> call) {
       super(call);
-      this.incidents = incidents;
     }
 
     @Override
@@ -85,10 +80,10 @@ final class ErrorInterceptor implements ServerInterceptor {
     }
 
     /** Ends the call because its handler threw. */
-    void fail(RuntimeException thrown) {
+    void fail(Throwable thrown) {
       broken = true;
       if (closed) {
-        LOG.warn("a handler of {} threw after the end of its call", name(), thrown);
+        Defects.current().report(name(), thrown);
         return;
       }
       close(Status.UNKNOWN.withCause(thrown), new Metadata());
@@ -106,7 +101,7 @@ final class ErrorInterceptor implements ServerInterceptor {
       if (unwrapped instanceof StatusRuntimeException status) {
         return status;
       }
-      return Statuses.toException(incidents.report(name(), unwrapped));
+      return Statuses.toException(Defects.current().internalError(name(), unwrapped));
     }
 
     private BrokerError notReadable(InvalidProtocolBufferException why) {
@@ -114,13 +109,13 @@ final class ErrorInterceptor implements ServerInterceptor {
       boolean isText = String.valueOf(why.getMessage()).contains("UTF-8");
       return Errors.invalid(
           "request",
-          String.valueOf(name()),
+          name(),
           isText
               ? "a name or another text in it is not valid UTF-8"
               : "it is not a valid request for this method: " + why.getMessage());
     }
 
-    private @Nullable String name() {
+    private String name() {
       return getMethodDescriptor().getFullMethodName();
     }
   }
@@ -159,7 +154,7 @@ final class ErrorInterceptor implements ServerInterceptor {
       }
       try {
         step.run();
-      } catch (RuntimeException e) {
+      } catch (Throwable e) {
         call.fail(e);
       }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import dev.almadia.broker.metrics.Defects;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -17,7 +18,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
 
   /** Each thread starts with its first task. */
   public EventLoops(int count, String threadName, IoHandlerFactory io) {
-    super(count, new DefaultThreadFactory(threadName, true), io);
+    super(count, Defects.current().threads(new DefaultThreadFactory(threadName, true)), io);
   }
 
   /**

@@ -8,8 +8,9 @@ import com.google.rpc.ErrorInfo;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.ExpectedFailure;
 import dev.almadia.broker.core.SafeText;
-import dev.almadia.broker.transport.grpc.IncidentLog;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Metadata;
@@ -23,13 +24,10 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /** The failure of a request, with the HTTP status and the JSON form that Connect gives it. */
-final class HttpFailure extends RuntimeException {
+final class HttpFailure extends RuntimeException implements ExpectedFailure {
   private static final long serialVersionUID = 1L;
-  private static final IncidentLog INCIDENTS =
-      new IncidentLog(LoggerFactory.getLogger(HttpFailure.class));
 
   private final com.google.rpc.Status rpc;
   private final int httpStatus;
@@ -56,7 +54,9 @@ final class HttpFailure extends RuntimeException {
     if (cause instanceof BrokerException refused) {
       return of(refused.error());
     }
-    return cause instanceof HttpFailure known ? known : of(INCIDENTS.report("HTTP", cause));
+    return cause instanceof HttpFailure known
+        ? known
+        : of(Defects.current().internalError("HTTP", cause));
   }
 
   static HttpFailure invalid(String field, String value, String rule) {

@@ -6,6 +6,7 @@ import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.WrongClients;
 import dev.almadia.broker.transport.grpc.EventLoops;
@@ -75,10 +76,12 @@ public final class HttpFront implements AutoCloseable {
     loops = new EventLoops(LOOPS, threadPrefix + "http-io", NioIoHandler.newFactory());
     workers =
         Executors.newFixedThreadPool(
-            WORKERS, new DefaultThreadFactory(threadPrefix + "http-api", true));
+            WORKERS,
+            Defects.current().threads(new DefaultThreadFactory(threadPrefix + "http-api", true)));
     scraper =
         Executors.newSingleThreadExecutor(
-            new DefaultThreadFactory(threadPrefix + "http-metrics", true));
+            Defects.current()
+                .threads(new DefaultThreadFactory(threadPrefix + "http-metrics", true)));
     capacity = new Capacity(limits, workers);
     routes =
         new Routes(

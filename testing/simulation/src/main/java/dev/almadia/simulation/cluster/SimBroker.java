@@ -12,6 +12,7 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.server.BrokerServices;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.broker.transport.grpc.GrpcServers;
@@ -39,6 +40,7 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -227,7 +229,8 @@ public final class SimBroker implements BrokerWatch {
     world.trace().add(id, "starts, life {}", lives);
     world.invariants().started(id);
     world.network().start(process);
-    try {
+    Defects.Scope scope = process.defects().attach();
+    try (scope) {
       life = live(process, store);
       life.running().start(registration(), store.restore());
     } catch (RuntimeException | Error e) {
@@ -356,8 +359,12 @@ public final class SimBroker implements BrokerWatch {
   }
 
   private static String told(Throwable thrown) {
-    StackTraceElement[] stack = thrown.getStackTrace();
-    return thrown + (stack.length == 0 ? "" : " at " + stack[0]);
+    return thrown
+        + Arrays.stream(thrown.getStackTrace())
+            .filter(frame -> frame.getClassName().startsWith("dev.almadia."))
+            .map(frame -> " at " + frame)
+            .findFirst()
+            .orElse("");
   }
 
   /** A simulated disk fails only when it was told to, and then the process has to end. */
@@ -509,6 +516,7 @@ public final class SimBroker implements BrokerWatch {
       world.trace().add(id, "has stopped");
       life = null;
       world.peers().remove(id);
+      stopping.process().defects().beginStop();
       stopping.running().close();
       stopping.services().close();
       stopping.process().end();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.kernel;
 
+import dev.almadia.broker.metrics.Defects;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 
@@ -17,7 +18,8 @@ public final class SimProcess {
   private final EventLoop loop;
   private final SimRandom random;
   private final SimClock clock;
-  private final Consumer<Throwable> defects;
+  private final Consumer<Throwable> onDefect;
+  private final Defects defects;
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
   private boolean alive = true;
   private boolean paused;
@@ -27,15 +29,24 @@ public final class SimProcess {
    *
    * @param id for the trace: brokers positive, clients negative
    * @param clock of its machine
-   * @param defects hears of what a task threw, which no task may do
+   * @param onDefect hears of what a task threw, and of each defect that a task reported
    */
   public SimProcess(
-      int id, EventLoop loop, SimRandom random, SimClock clock, Consumer<Throwable> defects) {
+      int id, EventLoop loop, SimRandom random, SimClock clock, Consumer<Throwable> onDefect) {
     this.id = id;
     this.loop = loop;
     this.random = random;
     this.clock = clock;
-    this.defects = defects;
+    this.onDefect = onDefect;
+    this.defects =
+        new Defects(
+            (where, cause) -> onDefect.accept(cause),
+            incident -> onDefect.accept(incident.cause()));
+  }
+
+  /** The handler that the tasks of this process find. */
+  public Defects defects() {
+    return defects;
   }
 
   public int id() {
@@ -76,9 +87,9 @@ public final class SimProcess {
       return;
     }
     try {
-      task.run();
+      defects.run(task);
     } catch (Throwable thrown) {
-      defects.accept(thrown);
+      onDefect.accept(thrown);
     }
   }
 

@@ -70,10 +70,7 @@ public final class ResponseChecks {
     } else if (forbidsDenials && problem.isDenial()) {
       broken("G14", "a granted right is honoured", where + ": " + problem);
     } else if (problem.is("INTERNAL") && !isOfDisk(problem)) {
-      // An incident's id is random, and would make the run look nondeterministic.
-      wrong(
-          "no broker breaks",
-          where + ": " + problem.toString().replaceAll(" under incident \\w+", ""));
+      wrong("no broker breaks", where + ": " + problem);
     } else if ((problem.is("INVALID_ARGUMENT") && !isOfPlaces(problem))
         || NOT_UNDERSTOOD.stream().anyMatch(problem::is)) {
       wrong("a correct request is understood", where + ": " + problem);

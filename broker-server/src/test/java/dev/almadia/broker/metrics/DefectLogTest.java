@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.transport.grpc;
+package dev.almadia.broker.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,29 +11,30 @@ import org.slf4j.event.Level;
 import org.slf4j.helpers.LegacyAbstractLogger;
 import org.slf4j.helpers.MessageFormatter;
 
-/** Callers are told an incident that the log has, and the log is not flooded. */
-class IncidentLogTest {
+/** The log has each incident, and is not flooded. */
+class DefectLogTest {
   private final List<String> lines = new ArrayList<>();
-  private final IncidentLog incidents = new IncidentLog(new Lines());
+  private long nowNanos;
+  private final DefectLog log = new DefectLog(new Lines(), () -> nowNanos);
 
   @Test
-  void theSameFaultIsLoggedOnceAndItsCallersAreToldThatIncident() {
-    String first = "";
+  void theSameFaultIsLoggedOnceInEachIntervalWithItsRepeats() {
     for (int i = 0; i < 100; i++) {
-      String told = incidents.add("a/B", new IllegalStateException("fault " + i));
-      first = i == 0 ? told : first;
-      assertThat(told).isEqualTo(first);
+      log.incident("0000000a", "a/B", new IllegalStateException("fault " + i));
     }
-    assertThat(lines).containsExactly("incident " + first + " in a/B");
+    nowNanos += DefectLog.PAUSE_NANOS;
+    log.incident("0000000a", "a/B", new IllegalStateException("later"));
+
+    assertThat(lines)
+        .containsExactly("incident 0000000a in a/B", "incident 0000000a in a/B, after 99 like it");
   }
 
   @Test
-  void anotherFaultIsAnotherIncident() {
-    String one = incidents.add("a/B", new IllegalStateException("fault"));
-    String other = incidents.add("a/C", new IllegalArgumentException("fault"));
+  void anotherFaultIsLoggedAtOnce() {
+    log.incident("0000000a", "a/B", new IllegalStateException("fault"));
+    log.failure("0000000b", "a/C", new IllegalArgumentException("fault"));
 
-    assertThat(other).isNotEqualTo(one);
-    assertThat(lines).hasSize(2);
+    assertThat(lines).containsExactly("incident 0000000a in a/B", "failure 0000000b in a/C");
   }
 
   private final class Lines extends LegacyAbstractLogger {
