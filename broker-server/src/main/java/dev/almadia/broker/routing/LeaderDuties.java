@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.raft.shard.GroupView;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -9,14 +11,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs one kind of background work for the replicas that this broker leads. Each owner, such as
@@ -29,14 +26,14 @@ import org.slf4j.LoggerFactory;
  *       of the others in rotation. So its cost does not grow with the number of idle partitions.
  *   <li>A duty is closed once: when its term ends, its replica goes, or the broker stops. The next
  *       visit finds that out, so a duty must expect that its term is already over.
- *   <li>An exception in one duty is logged, and the others get their turn. The next turn visits the
- *       failed one again.
+ *   <li>An exception in one duty is an incident, and the others get their turn. The next turn
+ *       visits the failed one again.
  * </ul>
  *
  * @param <D> the owner's duty
  */
 public final class LeaderDuties<D extends LeaderDuties.Duty> implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderDuties.class);
+  private static final String NAME = "a leader's background work";
 
   /** The work for one replica in one term. The next leader must need none of its state. */
   public interface Duty {
@@ -75,7 +72,7 @@ public final class LeaderDuties<D extends LeaderDuties.Duty> implements AutoClos
 
   private final Replicas replicas;
   private final BooleanSupplier isStopping;
-  private final ScheduledExecutorService executor;
+  private final Loop loop;
   private final Owner<D> owner;
   private final ReplicaSweep sweep;
 
@@ -96,14 +93,14 @@ public final class LeaderDuties<D extends LeaderDuties.Duty> implements AutoClos
       Owner<D> owner) {
     this.replicas = replicas;
     this.isStopping = isStopping;
-    this.executor = executor;
+    this.loop = Loop.paced(NAME, executor, () -> Duration.ofMillis(owner.intervalMs()), this::turn);
     this.owner = owner;
     this.sweep = new ReplicaSweep(replicas);
   }
 
   /** Takes turns until the broker stops. */
   public void start() {
-    scheduleTurn();
+    loop.start();
   }
 
   /**
@@ -132,28 +129,15 @@ public final class LeaderDuties<D extends LeaderDuties.Duty> implements AutoClos
   @Override
   public synchronized void close() {
     isClosed = true;
+    loop.close();
     List.copyOf(opened.keySet()).forEach(this::closeDuty);
-  }
-
-  private void scheduleTurn() {
-    try {
-      Future<?> unused = executor.schedule(this::turn, owner.intervalMs(), TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      LOG.debug("the broker has stopped", e);
-    }
   }
 
   private synchronized void turn() {
     if (isClosed || isStopping.getAsBoolean()) {
       close();
-      return;
-    }
-    try {
-      if (owner.beginTurn()) {
-        owner.endTurn(visitAll());
-      }
-    } finally {
-      scheduleTurn();
+    } else if (owner.beginTurn()) {
+      owner.endTurn(visitAll());
     }
   }
 
@@ -216,22 +200,12 @@ public final class LeaderDuties<D extends LeaderDuties.Duty> implements AutoClos
     }
   }
 
-  /**
-   * Throws a duty's exception in a task of its own. A broker's executors log it as an incident, at
-   * a bounded rate. The simulator's fail the run.
-   */
-  private void report(long raftGroupId, RuntimeException cause) {
+  /** A duty handles the failures that it expects, so all that it throws is a defect. */
+  private static void report(long raftGroupId, RuntimeException cause) {
     var failure =
         new IllegalStateException("A duty of Raft group " + raftGroupId + " failed", cause);
     // Incidents are told apart by the place where they were thrown.
     failure.setStackTrace(cause.getStackTrace());
-    try {
-      executor.execute(
-          () -> {
-            throw failure;
-          });
-    } catch (RejectedExecutionException e) {
-      LOG.error("A duty of Raft group {} failed while the broker stopped", raftGroupId, cause);
-    }
+    Defects.current().reportUncaught(NAME, failure);
   }
 }

@@ -4,6 +4,8 @@ package dev.almadia.broker.routing;
 import static dev.almadia.broker.routing.ReplicaSweep.ROTATED_PER_TURN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.metrics.Defects;
+import dev.almadia.raft.core.InvariantViolation;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.shard.GroupView;
@@ -273,7 +275,8 @@ class LeaderDutiesTest {
 
     assertThat(turn()).containsOnlyOnce("close 3@6", "turn 3@7", "turn 4@7");
 
-    assertThat(timers.thrown)
+    assertThat(timers.incidents)
+        .extracting(Defects.Incident::cause)
         .extracting(thrown -> thrown.getMessage() + ": " + thrown.getCause().getMessage())
         .containsExactly(
             "A duty of Raft group 1 failed: open 1@7",
@@ -299,8 +302,21 @@ class LeaderDutiesTest {
         };
     turn();
 
-    assertThat(timers.thrown).hasSize(1);
+    assertThat(timers.incidents).hasSize(1);
     assertThat(turn()).containsExactly("turn 1@7");
+  }
+
+  @Test
+  void aViolationIsFatal() {
+    var violation = new InvariantViolation("a broken invariant");
+    owner.atEnd =
+        () -> {
+          throw violation;
+        };
+
+    turn();
+
+    assertThat(timers.fatal).containsExactly(violation);
   }
 
   private void lead(long raftGroupId, long term) {

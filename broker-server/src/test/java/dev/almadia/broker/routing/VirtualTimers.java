@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.metrics.Defects;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,8 +16,12 @@ import java.util.concurrent.TimeUnit;
 final class VirtualTimers extends ScheduledThreadPoolExecutor {
   private record Task(long atMs, long number, Runnable body) {}
 
-  /** What the tasks have thrown. A broker's executors log it. */
-  final List<RuntimeException> thrown = new ArrayList<>();
+  /** What would have halted a broker. */
+  final List<Throwable> fatal = new ArrayList<>();
+
+  final List<Defects.Incident> incidents = new ArrayList<>();
+
+  private final Defects defects = new Defects((where, thrown) -> fatal.add(thrown), incidents::add);
 
   private final Queue<Task> tasks =
       new PriorityQueue<>(Comparator.comparingLong(Task::atMs).thenComparingLong(Task::number));
@@ -41,11 +46,7 @@ final class VirtualTimers extends ScheduledThreadPoolExecutor {
     while (!isShutdown() && !tasks.isEmpty() && tasks.peek().atMs() <= endMs) {
       Task task = tasks.remove();
       nowMs = task.atMs();
-      try {
-        task.body().run();
-      } catch (RuntimeException e) {
-        thrown.add(e);
-      }
+      defects.run(task.body());
     }
     nowMs = endMs;
   }
