@@ -143,27 +143,28 @@ final class CatalogContent {
       return CompletableFuture.completedFuture(List.of());
     }
     List<CatalogGroup> found = new ArrayList<>();
-    return groups
-        .readAll(0, null)
-        .thenCompose(
-            all ->
-                Async.inTurn(
-                    broker,
-                    all.stream()
-                        .flatMap(one -> one.getGroupsList().stream())
-                        .map(GroupRecord::getGroup)
-                        .sorted()
-                        .toList(),
-                    name ->
-                        groups
-                            .read(name, null)
-                            .thenAccept(
-                                read ->
-                                    read.getGroupsList().stream()
-                                        .map(CatalogContent::offsetsOf)
-                                        .filter(group -> group.getOffsetsCount() > 0)
-                                        .forEach(found::add))))
-        .handle((ok, thrown) -> thrown == null ? found : before.getGroupsList());
+    CompletableFuture<?> reading =
+        groups
+            .readAll(0, null)
+            .thenCompose(
+                all ->
+                    Async.inTurn(
+                        broker,
+                        all.stream()
+                            .flatMap(one -> one.getGroupsList().stream())
+                            .map(GroupRecord::getGroup)
+                            .sorted()
+                            .toList(),
+                        name ->
+                            groups
+                                .read(name, null)
+                                .thenAccept(
+                                    read ->
+                                        read.getGroupsList().stream()
+                                            .map(CatalogContent::offsetsOf)
+                                            .filter(group -> group.getOffsetsCount() > 0)
+                                            .forEach(found::add))));
+    return Async.orElse(reading.thenApply(ok -> found), before.getGroupsList());
   }
 
   private static CatalogGroup offsetsOf(GroupRecord group) {

@@ -11,6 +11,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.partition.segment.ListedSources;
 import dev.almadia.broker.partition.tier.Bucket;
@@ -20,6 +21,8 @@ import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.StoreMarker;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.Loop;
+import dev.almadia.broker.routing.MetadataDuty;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.schema.SchemaLog;
 import dev.almadia.broker.schema.core.LogState;
@@ -29,7 +32,6 @@ import dev.almadia.internal.v1.CatalogReport;
 import dev.almadia.internal.v1.DiscardObjectsResponse;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.RecordCatalog;
-import dev.almadia.raft.shard.GroupView;
 import dev.almadia.storage.objects.ObjectStore;
 import io.grpc.Deadline;
 import java.util.List;
@@ -62,9 +64,7 @@ public final class Catalogs {
   private final CatalogContent content;
   private final SchemaLog schemas;
   private final ObjectStoreConfig config;
-
-  /** The state of the last term in which this broker has led; null if there was none. */
-  private volatile @Nullable Term leading;
+  private final MetadataDuty<Term> duty;
 
   public Catalogs(
       ControlContext broker,
@@ -77,24 +77,18 @@ public final class Catalogs {
     this.bucket = bucket;
     this.config = bucket.config();
     this.content = new CatalogContent(broker, contents.groups(), contents.queues(), config);
+    long pauseMs = Math.max(TURN_MS_MIN, config.manifestMs() / TURNS_PER_MANIFEST);
+    this.duty = new MetadataDuty<>("the catalog's turn", broker, pauseMs, new Terms());
   }
 
   /** Begins to take turns, until the broker ends. */
   public void start() {
-    if (!broker.isStopping()) {
-      Async.schedule(
-          broker,
-          () ->
-              Async.whenDone(
-                  CompletableFuture.completedFuture(Ok.OK).thenCompose(ok -> turn()),
-                  (ok, thrown) -> ended(thrown)),
-          Math.max(TURN_MS_MIN, config.manifestMs() / TURNS_PER_MANIFEST));
-    }
+    duty.start();
   }
 
   /** Deletes the catalogs and folders of other histories. It fails unless this broker leads. */
   public CompletableFuture<DiscardObjectsResponse> discard() {
-    Term term = term();
+    Term term = duty.current();
     return term == null
         ? Async.refused(LeaderReads.noLeader(broker, MetadataImage.METADATA_GROUP))
         : term.shelf
@@ -107,13 +101,16 @@ public final class Catalogs {
                 });
   }
 
-  /** The bucket has logged a failure of its own. */
+  /** The bucket has logged a failure of its own, and the loop reports a defect. */
   private void ended(@Nullable Throwable thrown) {
     Throwable cause = thrown == null ? null : Statuses.unwrap(thrown);
-    if (cause != null && !(cause instanceof BrokerException) && !broker.isStopping()) {
+    if (cause != null
+        && Defects.isExpected(cause)
+        && !(cause instanceof BrokerException)
+        && !broker.isStopping()) {
       LOG.warn("the catalog is not saved: {}", cause.toString());
     }
-    Term term = term();
+    Term term = duty.current();
     if (term == null) {
       bucket.setCatalogReport(CatalogReport.getDefaultInstance());
     } else {
@@ -123,7 +120,6 @@ public final class Catalogs {
       term.problem = cause != null && isOfStore ? String.valueOf(cause.getMessage()) : "";
       report(term);
     }
-    start();
   }
 
   private void report(Term term) {
@@ -135,21 +131,24 @@ public final class Catalogs {
             .build());
   }
 
-  /** Null unless this broker leads the metadata. */
-  private synchronized @Nullable Term term() {
-    GroupView view = broker.raft().view(MetadataImage.METADATA_GROUP);
-    if (view == null || !view.leads() || !Features.isUsed(Feature.OBJECT_STORE, broker.image())) {
-      return null;
+  private final class Terms implements MetadataDuty.Owner<Term> {
+    @Override
+    public @Nullable Term open(long term) {
+      return Features.isUsed(Feature.OBJECT_STORE, broker.image()) ? new Term(term) : null;
     }
-    Term known = leading;
-    Term term = known == null || known.number != view.term() ? new Term(view.term()) : known;
-    leading = term;
-    return term;
-  }
 
-  private CompletableFuture<Ok> turn() {
-    Term term = term();
-    return term == null ? CompletableFuture.completedFuture(Ok.OK) : term.turn();
+    @Override
+    public CompletableFuture<?> turn(Term term) {
+      // The report also shows what the turn throws at once.
+      return Loop.DONE
+          .thenCompose(begun -> term.turn())
+          .whenComplete((ok, thrown) -> ended(thrown));
+    }
+
+    @Override
+    public void standBy() {
+      bucket.setCatalogReport(CatalogReport.getDefaultInstance());
+    }
   }
 
   private final class Term {

@@ -8,9 +8,8 @@ import dev.almadia.broker.cluster.core.ControllerSettings;
 import dev.almadia.broker.cluster.core.RaftGroupReport;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.Async;
-import dev.almadia.broker.routing.core.Route;
-import dev.almadia.broker.routing.core.Router;
-import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.routing.Loop;
+import dev.almadia.broker.routing.MetadataDuty;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.GroupHandOver;
@@ -21,9 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * proposes the controller's commands and requests its leader transfers. Each term starts with a new
  * controller, because the metadata holds all state that matters. Timer thread; one turn at a time.
  */
-final class ControllerLoop {
+final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerLoop.class);
   private static final long TURN_MS = 500;
   private static final long CALL_MS = 2000;
@@ -45,94 +41,53 @@ final class ControllerLoop {
   /** A turn visits every partition. While nothing happens, it waits this long for each of them. */
   private static final long IDLE_NANOS_PER_PARTITION = 200_000;
 
+  /** What the metadata leader keeps during one term. */
+  record Term(ClusterController controller, DiskReliefLoop relief, RebuildLoop rebuilds) {}
+
   private final ControlContext context;
-  private final Router router;
   private final Forwarder forwarder;
   private final ClusterFactsCollector collector;
   private final BrokerStatuses statuses;
   private final long rebuildAfterMs;
 
-  /** Null while this broker does not lead the metadata group. */
-  private @Nullable ClusterController controller;
-
-  private @Nullable DiskReliefLoop relief;
-  private @Nullable RebuildLoop rebuilds;
-
-  /** The metadata term for which the controller was created. */
-  private long term;
-
   // The last turn that had nothing to do. Written by the end of a turn, read by the next.
   private volatile long idleRevision = -1;
   private volatile long idleUntilNanos;
 
-  /** The latest turn; the next one starts only after it is done. */
-  private @Nullable CompletableFuture<?> turn;
-
   ControllerLoop(ControlParts parts, ClusterFactsCollector collector) {
     this.context = parts.context();
-    this.router = parts.router();
     this.forwarder = parts.forwarder();
     this.collector = collector;
     this.statuses = new BrokerStatuses(parts);
     this.rebuildAfterMs = parts.facts().rebuildAfterMs();
   }
 
-  /** Begins to take turns, until the broker's timers end. */
+  /** Begins to take turns, until the broker stops. */
   void start() {
-    try {
-      ScheduledFuture<?> unused =
-          context
-              .timers()
-              .scheduleWithFixedDelay(this::turnQuietly, TURN_MS, TURN_MS, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      LOG.debug("the broker stopped during startup", e);
-    }
+    // Every broker records its links, and also while a turn of the controller waits.
+    Loop.every("the record of links", context.timers(), TURN_MS, collector::recordLinks).start();
+    new MetadataDuty<>("the controller's turn", context, TURN_MS, this).start();
   }
 
-  private void turnQuietly() {
-    try {
-      turn();
-    } catch (RuntimeException e) {
-      // An executor would silently never run it again.
-      LOG.error("a turn of the cluster's controller failed", e);
-    }
+  @Override
+  public @Nullable Term open(long term) {
+    return context.image().clusterId().isEmpty()
+        ? null
+        : new Term(
+            new ClusterController(ControllerSettings.DEFAULT),
+            new DiskReliefLoop(context, statuses, collector),
+            new RebuildLoop(context, statuses, collector, rebuildAfterMs));
   }
 
-  private void turn() {
-    collector.recordLinks();
-    CompletableFuture<?> underWay = turn;
-    if (underWay != null && !underWay.isDone()) {
-      return;
+  @Override
+  public CompletableFuture<?> turn(Term term) {
+    // These two ask all brokers, so the controller does not wait for them.
+    term.relief().turn();
+    term.rebuilds().turn();
+    if (context.image().revision() == idleRevision && idleUntilNanos - context.nanoTime() > 0) {
+      return Loop.DONE;
     }
-    boolean leads = router.routeMetadata(Hop.PROXY) instanceof Route.Local;
-    MetadataImage image = context.image();
-    if (!leads || image.clusterId().isEmpty() || context.isStopping()) {
-      controller = null;
-      relief = null;
-      rebuilds = null;
-      return;
-    }
-    long leading = router.leaderOf(MetadataImage.METADATA_GROUP).term();
-    ClusterController present = controller;
-    if (present == null || leading != term) {
-      present = new ClusterController(ControllerSettings.DEFAULT);
-      controller = present;
-      relief = new DiskReliefLoop(context, statuses, collector);
-      rebuilds = new RebuildLoop(context, statuses, collector, rebuildAfterMs);
-      term = leading;
-    }
-    DiskReliefLoop disks = relief;
-    if (disks != null) {
-      disks.turn();
-    }
-    if (rebuilds != null) {
-      rebuilds.turn();
-    }
-    if (image.revision() == idleRevision && idleUntilNanos - context.nanoTime() > 0) {
-      return;
-    }
-    ClusterController running = present;
-    turn = collector.gather().thenCompose(facts -> act(running, facts));
+    return collector.gather().thenCompose(facts -> act(term.controller(), facts));
   }
 
   private CompletableFuture<Void> act(ClusterController running, ClusterFacts facts) {
@@ -150,24 +105,25 @@ final class ControllerLoop {
     handOverIfKeptUp(actions.handOvers().stream().filter(isDrain.negate()).toList());
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     for (MetadataCommand command : actions.commands()) {
-      done =
-          done.thenCompose(
-              before ->
-                  context
-                      .proposeMetadata(command)
-                      .handle(
-                          (result, thrown) -> {
-                            if (thrown != null) {
-                              LOG.debug("could not propose the controller's command", thrown);
-                            } else if (result.outcome().isRefused()) {
-                              LOG.info(
-                                  "the controller's command was refused: {}",
-                                  result.outcome().error().message());
-                            }
-                            return null;
-                          }));
+      done = done.thenCompose(before -> propose(command));
     }
     return done;
+  }
+
+  /** Never fails, so that the turn's other commands are still proposed. */
+  private CompletableFuture<Void> propose(MetadataCommand command) {
+    return Async.decided(context.proposeMetadata(command))
+        .thenAccept(
+            proposed -> {
+              if (proposed.isRefused()) {
+                LOG.debug(
+                    "could not propose the controller's command: {}", proposed.error().message());
+              } else if (proposed.value().outcome().isRefused()) {
+                LOG.info(
+                    "the controller's command was refused: {}",
+                    proposed.value().outcome().error().message());
+              }
+            });
   }
 
   /**
@@ -182,7 +138,7 @@ final class ControllerLoop {
     bySuccessor.forEach(
         (successor, its) -> {
           // If the successor does not respond, the controller repeats the transfers later.
-          var unused =
+          Async.detach(
               statuses
                   .isStopping(successor)
                   .thenAccept(
@@ -190,7 +146,7 @@ final class ControllerLoop {
                         if (!isStopping) {
                           handOver(its);
                         }
-                      });
+                      }));
         });
   }
 
@@ -208,12 +164,12 @@ final class ControllerLoop {
         earlier
             .thenCompose(reports -> Async.pause(context, LAG_MS_MAX))
             .thenCompose(paused -> collector.reportsOf(raftGroups));
-    var unused =
+    Async.detach(
         earlier.thenAcceptBoth(
             later,
             (before, now) ->
                 handOverUnlessStopping(
-                    transfers.stream().filter(one -> hasKeptUp(one, before, now)).toList()));
+                    transfers.stream().filter(one -> hasKeptUp(one, before, now)).toList())));
   }
 
   private static boolean hasKeptUp(
@@ -248,12 +204,12 @@ final class ControllerLoop {
           .forEach(one -> context.raft().transferLeadership(one.getGroupId(), one.getToBrokerId()));
       return;
     }
-    var unused =
+    Async.detach(
         forwarder.unary(
             Forwarder.Destination.of(leader),
             BrokerServiceGrpc.getHandOverGroupsMethod(),
             request,
             Forwarder.Effect.WRITE,
-            context.deadlineAfter(CALL_MS));
+            context.deadlineAfter(CALL_MS)));
   }
 }

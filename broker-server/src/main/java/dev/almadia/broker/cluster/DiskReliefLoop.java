@@ -4,6 +4,8 @@ package dev.almadia.broker.cluster;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.DiskRelief;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.internal.v1.MetadataCommand;
 import java.util.List;
@@ -32,7 +34,7 @@ final class DiskReliefLoop {
   private final ClusterFactsCollector collector;
   private final BrokerStatuses statuses;
   private final DiskRelief relief = new DiskRelief(DiskRelief.SHORT_MILLIS);
-  private @Nullable CompletableFuture<?> turn;
+  private CompletableFuture<?> turn = Loop.DONE;
   private long lastMillis;
 
   DiskReliefLoop(ControlContext context, BrokerStatuses statuses, ClusterFactsCollector collector) {
@@ -44,20 +46,11 @@ final class DiskReliefLoop {
 
   void turn() {
     long nowMillis = TimeUnit.NANOSECONDS.toMillis(context.nanoTime());
-    CompletableFuture<?> underWay = turn;
-    if (nowMillis - lastMillis < TURN_MILLIS || (underWay != null && !underWay.isDone())) {
+    if (nowMillis - lastMillis < TURN_MILLIS || !turn.isDone()) {
       return;
     }
     lastMillis = nowMillis;
-    turn =
-        statuses
-            .ask()
-            .thenCompose(answers -> judge(disks(answers)))
-            .exceptionally(
-                thrown -> {
-                  LOG.debug("could not check the brokers' disks", thrown);
-                  return null;
-                });
+    turn = Async.watched(statuses.ask().thenCompose(answers -> judge(disks(answers))));
   }
 
   private CompletableFuture<Void> judge(NavigableMap<Integer, DiskRelief.Disk> disks) {

@@ -10,7 +10,6 @@ import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.mirror.core.PromotionGate;
-import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -79,7 +78,7 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
                     .anyMatch(topic -> topic.config().hasMirroredFrom())))) {
       isStarted = true;
       context.fetchers().start();
-      Async.schedule(context.broker(), controller::tick, 0);
+      controller.start();
     }
   }
 
