@@ -7,13 +7,15 @@ import dev.almadia.broker.cluster.core.CatchUpProgress.State;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.raft.shard.GroupView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +38,7 @@ public final class CatchUpCheck {
   private final ControlContext context;
   private final ReplicaReports replicas;
   private final int leaderlessRoundsMax;
+  private final Loop loop;
   private final Map<Long, CatchUpProgress> progressByRaftGroup = new TreeMap<>();
   private long metadataGoalIndex = Long.MAX_VALUE;
   private long rounds;
@@ -47,11 +50,12 @@ public final class CatchUpCheck {
     this.context = parts.context();
     this.replicas = new ReplicaReports(parts);
     this.leaderlessRoundsMax = LEADERLESS_ELECTION_TIMEOUTS * electionTimeoutMs / ROUND_MS;
+    this.loop = Loop.awaiting("the catch-up check", context.timers(), ROUND_MS, this::ask);
   }
 
   /** Queries the brokers in rounds, until this broker has caught up. */
   public void start() {
-    scheduleRound();
+    loop.start();
   }
 
   /** Whether this broker has caught up since it started. */
@@ -59,28 +63,13 @@ public final class CatchUpCheck {
     return caughtUp;
   }
 
-  private void scheduleRound() {
-    if (!caughtUp && !context.isStopping()) {
-      var unused = context.timers().schedule(this::ask, ROUND_MS, TimeUnit.MILLISECONDS);
+  private CompletableFuture<?> ask() {
+    if (context.isStopping() || context.checkServing().isRefused()) {
+      return Loop.DONE;
     }
-  }
-
-  private void ask() {
-    if (context.checkServing().isRefused()) {
-      scheduleRound();
-      return;
-    }
-    var unused =
-        replicas
-            .ask(context.image().brokers().keySet(), List.of())
-            .thenAcceptAsync(this::judge, context.timers())
-            .whenComplete(
-                (done, thrown) -> {
-                  if (thrown != null && !context.isStopping()) {
-                    LOG.error("cannot check whether the replicas have caught up", thrown);
-                  }
-                  scheduleRound();
-                });
+    return replicas
+        .ask(context.image().brokers().keySet(), List.of())
+        .thenAcceptAsync(this::judge, Async.timer(context));
   }
 
   private void judge(Reports reports) {
@@ -90,6 +79,7 @@ public final class CatchUpCheck {
       LOG.info("broker {} has caught up", context.brokerId());
       progressByRaftGroup.clear();
       caughtUp = true;
+      loop.close();
     } else if (++rounds % ROUNDS_PER_LOG_LINE == 0) {
       LOG.info("{} replicas have not caught up, such as {}", blockers.size(), blockers.get(0));
     }

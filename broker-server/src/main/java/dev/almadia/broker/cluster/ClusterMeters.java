@@ -10,11 +10,13 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.shard.GroupView;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -42,6 +44,7 @@ final class ClusterMeters {
   private final AtomicLong underReplicated;
   private final AtomicLong damaged;
   private final AtomicLong blocked;
+  private long pauseMs = TURN_MS;
 
   /** The last question to the shards. A stalled shard must not collect more of them. */
   private CompletableFuture<?> asking = CompletableFuture.completedFuture(null);
@@ -70,15 +73,14 @@ final class ClusterMeters {
   void start() {
     Metric.METADATA_HAS_LEADER.read(
         context.meters(), this, self -> self.leaderOf(MetadataImage.METADATA_GROUP) == 0 ? 0 : 1);
-    Async.schedule(context, this::turn, TURN_MS);
+    Loop.paced(
+            "the cluster's gauges", context.timers(), () -> Duration.ofMillis(pauseMs), this::turn)
+        .start();
   }
 
   private void turn() {
     MetadataImage image = context.image();
-    Async.schedule(
-        context,
-        this::turn,
-        Math.max(TURN_MS, image.partitionsByRaftGroup().size() / PARTITIONS_PER_MS));
+    pauseMs = Math.max(TURN_MS, image.partitionsByRaftGroup().size() / PARTITIONS_PER_MS);
     reachable.register(
         image.brokers().keySet().stream().<MultiGauge.Row<?>>map(this::reachability).toList());
     measurePartitions(image);
@@ -114,6 +116,7 @@ final class ClusterMeters {
       asking =
           Async.all(ledHere.stream().map(this::isUnderReplicated).toList())
               .thenAccept(answers -> underReplicated.set(Collections.frequency(answers, true)));
+      Async.detach(asking);
     }
   }
 

@@ -9,7 +9,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.routing.core.LeaderTable.Leader;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -47,6 +47,7 @@ final class ClusterWatches {
   private final ControlContext context;
   private final Router router;
   private final LongSupplier leaderChanges;
+  private final Loop loop;
 
   // All that follows is guarded by this.
   private final List<ClusterWatcher> watchers = new ArrayList<>();
@@ -64,12 +65,13 @@ final class ClusterWatches {
     this.context = parts.context();
     this.router = parts.router();
     this.leaderChanges = parts.leaderChanges();
+    this.loop = Loop.every("the watch of the cluster", context.timers(), LOOK_MS, this::look);
     this.last = new ClusterSnapshot(context.image(), new TreeMap<>(), new TreeSet<>());
   }
 
   /** Records events until the broker shuts down. */
   void start() {
-    Async.schedule(context, this::look, LOOK_MS);
+    loop.start();
   }
 
   /** The resources whose leader changes too often. */
@@ -125,8 +127,8 @@ final class ClusterWatches {
       present = List.copyOf(watchers);
       if (ends) {
         watchers.clear();
+        loop.close();
       } else {
-        Async.schedule(context, this::look, LOOK_MS);
         int stride = 1 + context.image().partitionsByRaftGroup().size() / PARTITIONS_PER_LOOK;
         if (++looks % ((long) stride * (present.isEmpty() && wasServing ? IDLE_LOOKS : 1)) == 0) {
           compare();

@@ -5,6 +5,8 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.Loop;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -34,12 +36,15 @@ final class EndPoll {
 
   /** Takes turns until the broker's timers end. */
   void start() {
+    Loop.paced("the poll of log ends", context.timers(), this::pause, this::turn).start();
+  }
+
+  private Duration pause() {
     int partitions = context.image().partitionsByRaftGroup().size();
-    Async.schedule(context, this::turn, PAUSE_MS * (1 + partitions / PARTITIONS_PER_PAUSE));
+    return Duration.ofMillis(PAUSE_MS * (1 + partitions / PARTITIONS_PER_PAUSE));
   }
 
   private void turn() {
-    start();
     MetadataImage image = context.image();
     context.heardEnds().forgetDeleted(image);
     NavigableMap<Integer, List<Long>> byBroker = new TreeMap<>();
@@ -55,7 +60,7 @@ final class EndPoll {
     }
     if (!byBroker.isEmpty()) {
       lastAsked = Objects.requireNonNullElse(byBroker.higherKey(lastAsked), byBroker.firstKey());
-      var unused = reports.askBriefly(lastAsked, byBroker.getOrDefault(lastAsked, List.of()));
+      Async.detach(reports.askBriefly(lastAsked, byBroker.getOrDefault(lastAsked, List.of())));
     }
   }
 }

@@ -6,6 +6,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metrics.GroupLagMeters;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
@@ -43,6 +44,7 @@ final class LagWatch {
   private final LocalCoordinators coordinators;
   private final GroupLags lags;
   private final LoadSampler load;
+  private long turns;
 
   // Replaced at the end of a round, read by listings.
   private volatile Map<String, LagSummary> latest = Map.of();
@@ -59,7 +61,7 @@ final class LagWatch {
 
   /** Measures until the broker's timers stop. */
   void start() {
-    turnLater(1);
+    Loop.awaiting("the measurement of lag", broker.timers(), TURN_MS, this::turn).start();
   }
 
   /** Describes groups; a listing of all groups includes their lags. */
@@ -81,29 +83,15 @@ final class LagWatch {
     return complete.build();
   }
 
-  private void turnLater(long turn) {
-    Async.schedule(broker, () -> turn(turn), TURN_MS);
-  }
-
-  private void turn(long turn) {
-    boolean isFull = turn % ROUND_TURNS == 0;
+  private CompletableFuture<?> turn() {
+    boolean isFull = ++turns % ROUND_TURNS == 0;
     if (!isFull && !hasNewGroups) {
-      turnLater(turn + 1);
-      return;
+      return Loop.DONE;
     }
     hasNewGroups = false;
     Round round = new Round(isFull ? Map.of() : latest);
     // The timer thread publishes, because a round may end on a shard's thread.
-    Async.whenDone(
-        round.run(),
-        (done, thrown) ->
-            Async.schedule(
-                broker,
-                () -> {
-                  turnLater(turn + 1);
-                  publish(round, isFull);
-                },
-                0));
+    return round.run().thenRunAsync(() -> publish(round, isFull), Async.timer(broker));
   }
 
   private void publish(Round round, boolean isFull) {

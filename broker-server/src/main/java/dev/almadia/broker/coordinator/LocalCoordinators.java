@@ -16,6 +16,7 @@ import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.produce.KafkaConfirmations;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.internal.v1.ChangeGroupRequest;
@@ -90,7 +91,8 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   /** Starts reconciling, until the broker's timers stop. */
   void start() {
     machines.listen(this);
-    Async.schedule(broker, this::reconcileAll, RECONCILE_MS);
+    Loop.every("the reconciliation of groups", broker.timers(), RECONCILE_MS, this::reconcileAll)
+        .start();
   }
 
   void confirmWith(KafkaConfirmations coordinators) {
@@ -99,7 +101,6 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
 
   private void reconcileAll() {
     active.values().forEach(this::reconcile);
-    Async.schedule(broker, this::reconcileAll, RECONCILE_MS);
   }
 
   @Override
@@ -178,7 +179,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
       ActiveCoordinator coordinator, CoordinatorMachine machine, GroupReconciler.Now now) {
     for (GroupCommand command : coordinator.turn(machine, broker.image(), now)) {
       // A refused command lost to another change, which triggers a new reconciliation.
-      var unused = append(coordinator.raftGroupId(), command);
+      Async.detach(append(coordinator.raftGroupId(), command));
     }
     expireKafkaMembers(coordinator, coordinator.kafka(machine));
     expireKafkaTransactions(coordinator.raftGroupId(), machine.transactions(), now);
@@ -196,12 +197,12 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
             ? 0
             : table.outcomes().leaderTimeMs(now.sinceEpochMs(), broker.nanoTime());
     if (deadlineMs <= timeMs) {
-      var unused =
+      Async.detach(
           append(
               coordinator,
               GroupCommand.newBuilder()
                   .setClose(CloseTransactions.newBuilder().setTimeMs(timeMs))
-                  .build());
+                  .build()));
     }
   }
 
@@ -211,7 +212,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   private void expireKafkaMembers(ActiveCoordinator coordinator, KafkaCoordinator kafka) {
     long nowMs = nowMs();
     for (KafkaGroupRequest timeout : kafka.timeouts()) {
-      var unused = KafkaProposal.submit(broker, coordinator, timeout);
+      Async.detach(KafkaProposal.submit(broker, coordinator, timeout));
     }
     long dueMs = kafka.dueMs();
     if (dueMs > nowMs && dueMs < nowMs + RECONCILE_MS && coordinator.requestWakeUp(dueMs)) {
@@ -272,7 +273,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
     }
     if (request.hasDeleteGroup()) {
       // Members whose sessions have just expired must not keep the group.
-      var unused = KafkaProposal.submit(broker, present, request.toBuilder().clearApi().build());
+      Async.detach(KafkaProposal.submit(broker, present, request.toBuilder().clearApi().build()));
     }
     return request.hasTransaction()
         ? hold(present, request)

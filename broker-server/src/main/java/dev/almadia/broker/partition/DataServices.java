@@ -34,6 +34,7 @@ import dev.almadia.broker.partition.read.SubscribeHandler;
 import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -53,8 +54,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
 /**
@@ -79,7 +78,7 @@ public final class DataServices implements AutoCloseable {
   private final PositionLookup offsetLookup;
   private final KafkaData kafka;
   private final Queue<ProduceStreamSession> streams = new ConcurrentLinkedQueue<>();
-  private final Future<?> ticker;
+  private final Loop ticker;
 
   public DataServices(Leaders leaders, LocalPartitions partitions, DataLimits limits) {
     this.broker = leaders.broker();
@@ -120,8 +119,8 @@ public final class DataServices implements AutoCloseable {
             new KafkaAppends(broker, writer, budget, checked),
             new KafkaFetches(reads),
             new KafkaOffsets(reads));
-    ticker =
-        broker.timers().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+    ticker = Loop.every("the tick of fetches and streams", broker.timers(), TICK_MS, this::tick);
+    ticker.start();
     Metric.PRODUCE_HELD_BYTES.read(broker.meters(), budget, ByteBudget::taken);
     Metric.SUBSCRIPTIONS.read(broker.meters(), subscriptions, SubscribeHandler::sessionCount);
   }
@@ -178,7 +177,7 @@ public final class DataServices implements AutoCloseable {
 
   @Override
   public void close() {
-    ticker.cancel(false);
+    ticker.close();
   }
 
   private void tick() {

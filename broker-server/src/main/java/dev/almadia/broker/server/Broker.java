@@ -16,6 +16,7 @@ import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.metrics.MetricsPage;
 import dev.almadia.broker.routing.BrokerIdentity;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.GrpcSecurity;
 import dev.almadia.broker.security.tls.PeerPolicy;
@@ -336,10 +337,8 @@ public final class Broker {
     if (http != null) {
       services.catchUp().start();
     }
-    var unused =
-        running
-            .timers()
-            .scheduleWithFixedDelay(this::refreshPorts, 0, HEALTH_TURN_MS, TimeUnit.MILLISECONDS);
+    Loop.every("the refresh of the ports", running.timers(), HEALTH_TURN_MS, this::refreshPorts)
+        .startNow();
     LOG.info(
         "broker {} listens on {} (clients), {} (brokers), http {}; data in {}",
         config.brokerId(),

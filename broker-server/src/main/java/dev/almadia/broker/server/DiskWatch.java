@@ -4,6 +4,7 @@ package dev.almadia.broker.server;
 import dev.almadia.broker.cluster.core.DiskJudge;
 import dev.almadia.broker.cluster.core.health.DiskFindings;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.raft.core.DiskState;
 import dev.almadia.raft.link.DiskReport;
 import dev.almadia.raft.shard.LogWriter;
@@ -79,10 +80,7 @@ final class DiskWatch {
   /** Begins to take turns, until the broker's timers end. The log writer must run. */
   void start() {
     turnNanos = platform.environment().nanoTime();
-    var unused =
-        platform
-            .linkTimers()
-            .scheduleWithFixedDelay(this::turn, 0, DiskJudge.TURN_MS, TimeUnit.MILLISECONDS);
+    Loop.every("the disk watch", platform.linkTimers(), DiskJudge.TURN_MS, this::turn).startNow();
   }
 
   private void turn() {

@@ -23,6 +23,8 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.shard.GroupSpec;
@@ -30,7 +32,6 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.RestoredGroup;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -154,7 +155,10 @@ final class MembershipLoop implements AutoCloseable {
                 peers.forwarder(),
                 broker.securityState()),
             registration,
-            thrown -> LOG.error("cannot store the cluster id: {}", thrown.getMessage()));
+            thrown -> {
+              LOG.error("cannot store the cluster id: {}", thrown.getMessage());
+              Defects.current().report("the storing of the cluster id", thrown);
+            });
     membership = member;
     scheduleBlockingDuties();
     scheduleMemberDuties(joining, member);
@@ -168,7 +172,8 @@ final class MembershipLoop implements AutoCloseable {
   /** These wait for the disk. On the timer thread, a disk that hangs would stop all timeouts. */
   private void scheduleBlockingDuties() {
     broker.node().setFull(disk.isLow());
-    everyMillis(
+    repeat(
+        "the check of free space",
         platform.spaceThread(),
         TURN_MS,
         () -> {
@@ -176,7 +181,7 @@ final class MembershipLoop implements AutoCloseable {
           broker.node().setFull(disk.isLow());
           broker.securityState().turn();
         });
-    everyMillis(platform.spaceThread(), DISK_TURN_MS, disk::measure);
+    repeat("the measurement of the disk", platform.spaceThread(), DISK_TURN_MS, disk::measure);
   }
 
   private void scheduleMemberDuties(ClusterBootstrap joining, ClusterMembership member) {
@@ -185,7 +190,9 @@ final class MembershipLoop implements AutoCloseable {
     LeaderHandover whenFull = new LeaderHandover(broker, mayLead, false);
     MoveCompletionReports moves =
         new MoveCompletionReports(broker, broker.router(), peers.forwarder());
-    everyMillis(
+    repeat(
+        "the membership's turn",
+        platform.timers(),
         TURN_MS,
         () -> {
           peers.detectFailures();
@@ -214,7 +221,9 @@ final class MembershipLoop implements AutoCloseable {
 
   private void scheduleDiskDuties(ClusterBootstrap joining) {
     DamageReports damage = new DamageReports(broker, broker.leaders()::leaderOf, peers.forwarder());
-    everyMillis(
+    repeat(
+        "the upkeep of the disk",
+        platform.timers(),
         DISK_TURN_MS,
         () -> {
           if (Features.isUsed(Feature.PAYLOAD_FILES, broker.image())) {
@@ -239,24 +248,9 @@ final class MembershipLoop implements AutoCloseable {
     }
   }
 
-  private void everyMillis(long periodMs, Runnable task) {
-    everyMillis(platform.timers(), periodMs, task);
-  }
-
-  private static void everyMillis(ScheduledExecutorService thread, long periodMs, Runnable task) {
-    var unused =
-        thread.scheduleWithFixedDelay(
-            () -> {
-              try {
-                task.run();
-              } catch (RuntimeException e) {
-                // An executor would silently never run it again.
-                LOG.error("a periodic task failed", e);
-              }
-            },
-            0,
-            periodMs,
-            TimeUnit.MILLISECONDS);
+  private static void repeat(
+      String name, ScheduledExecutorService thread, long pauseMs, Runnable turn) {
+    Loop.every(name, thread, pauseMs, turn).startNow();
   }
 
   /**

@@ -10,8 +10,8 @@ import dev.almadia.broker.cluster.core.history.Volume;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.broker.metrics.TopicTraffic;
-import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.internal.v1.LoadReport;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetHistoryRequest;
@@ -68,13 +68,12 @@ public final class LoadSampler {
 
   /** Samples until the broker's timers stop. */
   public void start() {
-    Async.schedule(
-        context,
-        () -> {
-          start();
-          sample(MeterReading.of(context));
-        },
-        SAMPLE_MS);
+    Loop.every(
+            "the sampling of load",
+            context.timers(),
+            SAMPLE_MS,
+            () -> sample(MeterReading.of(context)))
+        .start();
   }
 
   private synchronized void sample(MeterReading reading) {

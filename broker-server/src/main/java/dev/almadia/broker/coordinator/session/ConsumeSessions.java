@@ -7,6 +7,7 @@ import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.ConsumeHandler;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.v1.ConsumeRequest;
@@ -15,8 +16,6 @@ import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Counter;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Consume: the sessions of all members that are connected to this broker. Any thread may call;
@@ -27,14 +26,14 @@ public final class ConsumeSessions implements ConsumeHandler, AutoCloseable {
 
   private final ConsumeSession.Services services;
   private final Queue<ConsumeSession> sessions = new ConcurrentLinkedQueue<>();
-  private final Future<?> ticker;
+  private final Loop ticker;
 
   public ConsumeSessions(
       BrokerContext broker, PartitionReads reads, GroupCalls calls, DecisionCalls decisions) {
     Counter delivered = Metric.GROUP_DELIVERED_RECORDS.counter(broker.meters());
     services = new ConsumeSession.Services(broker, reads, calls, decisions, delivered);
-    ticker =
-        broker.timers().scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+    ticker = Loop.every("the tick of the groups' sessions", broker.timers(), TICK_MS, this::tick);
+    ticker.start();
     Metric.GROUP_SESSIONS.read(broker.meters(), sessions, Queue::size);
     Metric.GROUP_STALLED_MEMBERS.read(broker.meters(), this, ConsumeSessions::stalledCount);
   }
@@ -59,6 +58,6 @@ public final class ConsumeSessions implements ConsumeHandler, AutoCloseable {
 
   @Override
   public void close() {
-    ticker.cancel(false);
+    ticker.close();
   }
 }

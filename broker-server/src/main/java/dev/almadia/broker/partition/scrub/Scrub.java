@@ -8,12 +8,12 @@ import dev.almadia.broker.partition.core.scrub.ScrubProgress;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.BrokerIdentity;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.ScrubStep;
 import dev.almadia.raft.store.StoreException;
 import io.micrometer.core.instrument.Counter;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
+import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -55,6 +55,8 @@ public final class Scrub {
   private final SegmentScrub segments;
   private final Counter readBytes;
   private final Counter damages;
+  private final Loop loop;
+  private long pauseNanos;
   private long savedNanos;
   private int failures;
 
@@ -68,6 +70,9 @@ public final class Scrub {
     this.parts = parts;
     this.pace = pace;
     this.segments = new SegmentScrub(parts.partitions());
+    this.loop =
+        Loop.paced(
+            "a step of the scrub", parts.thread(), () -> Duration.ofNanos(pauseNanos), this::run);
     byte[] note = parts.identity().note(NOTE);
     ScrubProgress saved = note == null ? null : ScrubProgress.decode(note);
     if (note != null && saved == null) {
@@ -85,7 +90,8 @@ public final class Scrub {
     if (pace.intervalMs() > 0) {
       savedNanos = broker.nanoTime();
       // The replicas open meanwhile.
-      after(turnNanos());
+      pauseNanos = turnNanos();
+      loop.start();
     }
   }
 
@@ -93,19 +99,12 @@ public final class Scrub {
     return TimeUnit.MILLISECONDS.toNanos(pace.turnMs());
   }
 
-  private void after(long nanos) {
-    try {
-      Future<?> unused = parts.thread().schedule(this::run, nanos, TimeUnit.NANOSECONDS);
-    } catch (RejectedExecutionException e) {
-      LOG.debug("the broker ends", e);
-    }
-  }
-
   private void run() {
     if (broker.isStopping()) {
+      loop.close();
       return;
     }
-    long pauseNanos = turnNanos();
+    pauseNanos = turnNanos();
     try {
       if (!progress.isRunning() && pace.isDue(progress, broker.wallMillis())) {
         progress = progress.begun(broker.wallMillis(), STORE);
@@ -121,8 +120,6 @@ public final class Scrub {
     } catch (StoreException e) {
       failures += e.reason() == StoreException.Reason.EXHAUSTED ? 0 : 1;
       LOG.warn("a read of the scrub failed and will be retried: {}", e.getMessage());
-    } finally {
-      after(pauseNanos);
     }
   }
 

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.tls.CertificateNames;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -75,6 +76,7 @@ public final class AccessGate {
 
   private final BrokerContext broker;
   private final AccessControl access;
+  private final Loop ticker;
   private final Queue<GuardedStream<?, ?>> streams = new ConcurrentLinkedQueue<>();
 
   // The end of the grace period of plain streams on other brokers. The timer writes it.
@@ -85,12 +87,13 @@ public final class AccessGate {
     this.broker = broker;
     this.access = broker.access();
     graceUntil = broker.deadlineAfter(0);
-    Async.schedule(broker, this::tick, TICK_MS);
+    ticker = Loop.every("the check of open streams", broker.timers(), TICK_MS, this::tick);
+    ticker.start();
   }
 
   private void tick() {
-    if (!broker.isStopping()) {
-      Async.schedule(broker, this::tick, TICK_MS);
+    if (broker.isStopping()) {
+      ticker.close();
     }
 
     if (!access.isEnforced()) {
@@ -174,8 +177,7 @@ public final class AccessGate {
       return start.apply(identity.join());
     }
     DelayedListener<Q> delayed = new DelayedListener<>(call);
-    var unused =
-        identity.whenComplete((known, thrown) -> delayed.start(() -> start.apply(identity.join())));
+    Async.whenDone(identity, (known, thrown) -> delayed.start(() -> start.apply(identity.join())));
     return delayed;
   }
 
