@@ -155,8 +155,7 @@ final class ClusterFactsCollector {
         asked.entrySet().stream()
             .map(
                 one ->
-                    reports
-                        .ask(List.of(one.getKey()), one.getValue())
+                    Async.watched(reports.ask(List.of(one.getKey()), one.getValue()))
                         .handle(
                             (answer, thrown) -> {
                               if (thrown == null) {

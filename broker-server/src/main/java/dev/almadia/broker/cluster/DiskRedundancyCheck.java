@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.cluster.core.DiskNeed;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.Async;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import java.util.List;
@@ -59,7 +60,7 @@ final class DiskRedundancyCheck {
 
   private void check(MetadataImage image, int brokerId, String asker) {
     long pauseMs = PAUSE_MS * (1 + image.partitionsByRaftGroup().size() / PARTITIONS_PER_PAUSE);
-    var unused =
+    Async.whenDone(
         reports
             .ask(image.brokers().keySet(), List.of())
             .thenAccept(
@@ -70,7 +71,7 @@ final class DiskRedundancyCheck {
                             asker,
                             DiskNeed.of(image, brokerId, found.byBroker()),
                             context.deadlineAfter(pauseMs),
-                            context.deadlineAfter(VALID_PAUSES * pauseMs))))
-            .whenComplete((done, thrown) -> checking.remove(brokerId));
+                            context.deadlineAfter(VALID_PAUSES * pauseMs)))),
+        (done, thrown) -> checking.remove(brokerId));
   }
 }

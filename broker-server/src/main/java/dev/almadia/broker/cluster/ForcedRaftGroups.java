@@ -145,18 +145,15 @@ final class ForcedRaftGroups {
           "unsafe: forcing Raft group {} to continue with replicas {} only",
           raftGroup.getGroupId(),
           raftGroup.getVotersList());
-      var unused =
-          context
-              .raft()
-              .forceConfig(raftGroup.getGroupId(), raftGroup.getVotersList())
-              .whenComplete(
-                  (result, thrown) -> {
-                    if (thrown != null) {
-                      done.complete(String.valueOf(thrown.getMessage()));
-                    } else {
-                      answered(result);
-                    }
-                  });
+      Async.whenDone(
+          context.raft().forceConfig(raftGroup.getGroupId(), raftGroup.getVotersList()),
+          (result, thrown) -> {
+            if (thrown != null) {
+              done.complete(String.valueOf(thrown.getMessage()));
+            } else {
+              answered(result);
+            }
+          });
     }
 
     private void answered(ForceResult result) {

@@ -87,7 +87,8 @@ final class FreshStarts {
     CompletableFuture<Ok> known = findEnds(plan, report);
     return Async.within(
         context,
-        CompletableFuture.allOf(saved, known).handle((done, thrown) -> Ok.OK),
+        CompletableFuture.allOf(Async.watched(saved), Async.watched(known))
+            .handle((done, thrown) -> Ok.OK),
         PREVIEW_MS,
         Ok.OK);
   }

@@ -11,6 +11,7 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.v1.GetClusterHealthRequest;
@@ -165,7 +166,7 @@ final class HealthQueries {
     Context.CancellableContext limited =
         Context.ROOT.withDeadline(context.deadlineAfter(LISTING_MS), context.timers());
     List<QueueGroup> listed = new ArrayList<>();
-    return listQueues(listed, "", CallContext.detached(Caller.SYSTEM, limited))
+    return Async.watched(listQueues(listed, "", CallContext.detached(Caller.SYSTEM, limited)))
         .handle(
             (done, thrown) -> {
               limited.close();
@@ -199,8 +200,10 @@ final class HealthQueries {
     long nowMs = context.wallMillis();
     Context.CancellableContext limited =
         Context.ROOT.withDeadline(context.deadlineAfter(LISTING_MS), context.timers());
-    return listRest(
-            ListTransactionsResponse.newBuilder(), CallContext.detached(Caller.SYSTEM, limited))
+    return Async.watched(
+            listRest(
+                ListTransactionsResponse.newBuilder(),
+                CallContext.detached(Caller.SYSTEM, limited)))
         .handle(
             (listed, thrown) -> {
               limited.close();

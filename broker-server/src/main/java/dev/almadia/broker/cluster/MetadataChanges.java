@@ -84,13 +84,13 @@ public final class MetadataChanges {
             .filter(id -> id != context.brokerId() && context.isReachable(id))
             .map(
                 id ->
-                    forwarder
-                        .unary(
-                            Forwarder.Destination.of(id),
-                            BrokerAccessServiceGrpc.getAwaitAccessMethod(),
-                            request,
-                            Forwarder.Effect.READ,
-                            context.deadlineAfter(PROPAGATION_MS))
+                    Async.watched(
+                            forwarder.unary(
+                                Forwarder.Destination.of(id),
+                                BrokerAccessServiceGrpc.getAwaitAccessMethod(),
+                                request,
+                                Forwarder.Effect.READ,
+                                context.deadlineAfter(PROPAGATION_MS)))
                         .handle((answer, thrown) -> id))
             .toList());
   }
@@ -177,8 +177,7 @@ public final class MetadataChanges {
     private CompletableFuture<R> whenVisible(R answer) {
       return change.validateOnly()
           ? CompletableFuture.completedFuture(answer)
-          : imageWaits
-              .until(image -> change.isVisible().test(image, answer))
+          : Async.watched(imageWaits.until(image -> change.isVisible().test(image, answer)))
               .handle((unused, thrown) -> answer);
     }
 

@@ -71,12 +71,9 @@ final class OperationWaits {
             deadline != null && deadline.timeRemaining(TimeUnit.MILLISECONDS) < MARGIN_MS;
         boolean isOver = until.isExpired() || context.isShuttingDown();
         if (!operation.isRunning() || isOver || late) {
-          var unused =
-              collector
-                  .gather()
-                  .whenComplete(
-                      (facts, thrown) ->
-                          done.complete(Operations.describe(image, facts, operation)));
+          Async.whenDone(
+              collector.gather(),
+              (facts, thrown) -> done.complete(Operations.describe(image, facts, operation)));
           return;
         }
         var unused = context.timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);

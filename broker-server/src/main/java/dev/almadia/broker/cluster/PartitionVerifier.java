@@ -204,7 +204,7 @@ final class PartitionVerifier {
       for (int broker : brokers) {
         calls.put(
             broker,
-            digest(broker, request)
+            Async.watched(digest(broker, request))
                 .handle((hash, thrown) -> new Digest(hash, thrown == null ? null : why(thrown))));
       }
       return CompletableFuture.allOf(calls.values().toArray(CompletableFuture<?>[]::new))

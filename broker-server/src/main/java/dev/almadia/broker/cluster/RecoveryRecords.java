@@ -5,6 +5,7 @@ import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.EndOperation;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -61,7 +62,7 @@ final class RecoveryRecords {
             .setOperationId(operationId)
             .setEnd(OperationEnd.OPERATION_END_FAILED)
             .setMessage(why);
-    return record(RecordRecoveryRequest.newBuilder().setEnd(end).build())
+    return Async.watched(record(RecordRecoveryRequest.newBuilder().setEnd(end).build()))
         .handle(
             (answer, thrown) -> {
               if (thrown != null) {
@@ -79,14 +80,13 @@ final class RecoveryRecords {
   void note(String text) {
     NoteForced note = noteOf("unsafe recovery: " + text);
     LOG.warn("{}", note.getMessage());
-    var unused =
-        record(RecordRecoveryRequest.newBuilder().setNote(note).build())
-            .whenComplete(
-                (answer, thrown) -> {
-                  if (thrown != null) {
-                    LOG.warn("unsafe: could not record the note in the metadata", thrown);
-                  }
-                });
+    Async.whenDone(
+        record(RecordRecoveryRequest.newBuilder().setNote(note).build()),
+        (answer, thrown) -> {
+          if (thrown != null) {
+            LOG.warn("unsafe: could not record the note in the metadata", thrown);
+          }
+        });
   }
 
   /** Records a step of a recovery, also for another broker. */

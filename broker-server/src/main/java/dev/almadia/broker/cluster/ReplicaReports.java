@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.log.LastEntries;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LogSizes;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.FollowerReport;
@@ -118,7 +119,7 @@ final class ReplicaReports {
         brokers.stream()
             .map(
                 broker ->
-                    askOne(broker, request)
+                    Async.watched(askOne(broker, request))
                         .handle(
                             (answer, thrown) -> {
                               if (thrown == null) {

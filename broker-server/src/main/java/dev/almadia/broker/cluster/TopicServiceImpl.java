@@ -176,10 +176,11 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
 
   /** Creates a topic with the defaults. */
   public CompletableFuture<?> createAtFirstUse(String name, int partitions) {
-    return startCreation(
-            CreateTopicRequest.newBuilder()
-                .setTopic(Topic.newBuilder().setTopic(name).setPartitions(partitions))
-                .build())
+    return Async.watched(
+            startCreation(
+                CreateTopicRequest.newBuilder()
+                    .setTopic(Topic.newBuilder().setTopic(name).setPartitions(partitions))
+                    .build()))
         .whenComplete(
             (created, thrown) -> {
               BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);

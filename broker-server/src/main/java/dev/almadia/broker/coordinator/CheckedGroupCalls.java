@@ -8,6 +8,7 @@ import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.NearNames;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.security.Visibility;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupCommand;
@@ -135,7 +136,7 @@ final class CheckedGroupCalls {
   }
 
   private <T> CompletableFuture<T> notFound(String group, @Nullable Deadline deadline) {
-    return readAll(0, deadline)
+    return Async.watched(readAll(0, deadline))
         .handle(
             (all, thrown) -> {
               String near =

@@ -132,14 +132,14 @@ final class ConsumerProposal implements Proposal {
     CompletableFuture<KafkaGroupResponse> second = new CompletableFuture<>();
     CompletableFuture<Boolean> planned = coordinator.awaitPlan(request.getGroup());
     Async.schedule(broker, () -> planned.complete(false), PLAN_WAIT_MS);
-    var unused =
+    Async.detach(
         planned.thenRun(
             () ->
                 broker
                     .raft()
                     .propose(
                         coordinator.raftGroupId(),
-                        new ConsumerProposal(broker, coordinator, again.build(), second)));
+                        new ConsumerProposal(broker, coordinator, again.build(), second))));
     Async.whenDone(
         second,
         (last, thrown) -> answer.complete(withAssignment(Objects.requireNonNull(last), response)));

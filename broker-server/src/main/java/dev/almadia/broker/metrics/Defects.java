@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -120,6 +121,35 @@ public final class Defects implements Thread.UncaughtExceptionHandler {
       thread.setUncaughtExceptionHandler(this);
       return thread;
     };
+  }
+
+  /** Wraps a callback for a library that would only log what it throws, such as Netty. */
+  public static Runnable guarded(String where, Runnable callback) {
+    return () -> {
+      try {
+        callback.run();
+      } catch (Throwable thrown) {
+        current().reportLost(where, thrown);
+      }
+    };
+  }
+
+  /** Runs a step with a future's outcome, and reports a defect in either of them. */
+  public static <T> void whenDone(
+      String where, CompletableFuture<T> future, BiConsumer<? super T, @Nullable Throwable> step) {
+    var unused =
+        future.handle(
+            (answer, failure) -> {
+              if (failure != null) {
+                current().report(where, failure);
+              }
+              try {
+                step.accept(answer, failure);
+              } catch (Throwable thrown) {
+                current().reportLost(where, thrown);
+              }
+              return null;
+            });
   }
 
   /** The broker is ending its executors. They reject tasks from now on, and interrupt others. */

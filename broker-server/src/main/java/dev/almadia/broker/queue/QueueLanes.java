@@ -7,11 +7,13 @@ import dev.almadia.broker.core.QueueErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.core.queue.QueueState;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.PartitionQueues;
 import dev.almadia.broker.partition.log.ReadCursor;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderDuties;
 import dev.almadia.broker.routing.LeaderReads;
@@ -28,8 +30,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a lane for each queue in each partition that this broker leads, and drops the rows of
@@ -37,7 +37,6 @@ import org.slf4j.LoggerFactory;
  * on the timer thread; any thread may find a lane. Nothing blocks.
  */
 final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(QueueLanes.class);
   static final long TURN_MS = 1_000;
 
   private static final long READ_AHEAD_BYTES_MAX = 64 << 20;
@@ -138,7 +137,7 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
     try {
       known.listening.close();
     } catch (Exception e) {
-      LOG.warn("a listener could not be removed", e);
+      Defects.current().reportLost("the removal of a listener", e);
     }
   }
 
@@ -268,7 +267,7 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
       if (!gone.isEmpty()) {
         QueueChange drop =
             QueueChange.newBuilder().setRevision(revision).addAllDroppedIds(gone).build();
-        var unused = queues.change("", (draftTerm, table, staging) -> drop);
+        Async.detach(queues.change("", (draftTerm, table, staging) -> drop));
       }
     }
   }

@@ -92,13 +92,16 @@ final class QueueMeters {
                                 .stream())
                     .reduce(before, QueueSums::of);
             if (measures) {
-              round = round.thenComposeAsync(done -> measure(series, some), broker.timers());
+              // A failure must not stay in the chain, or no later round would measure.
+              round =
+                  Async.orElse(
+                      round.thenComposeAsync(done -> measure(series, some), broker.timers()), null);
             }
           }
         });
   }
 
-  private CompletableFuture<?> measure(Series series, List<QueueLane> lanes) {
+  private CompletableFuture<Void> measure(Series series, List<QueueLane> lanes) {
     ReadPool pool = broker.readPool().newLane();
     List<CompletableFuture<CallLaneResponse>> all = new ArrayList<>();
     for (QueueLane lane : lanes) {
@@ -106,7 +109,7 @@ final class QueueMeters {
           .ifPresent(
               report ->
                   all.add(
-                      LocalLanes.completed(broker, lane, report, pool)
+                      Async.watched(LocalLanes.completed(broker, lane, report, pool))
                           .exceptionally(unread -> LocalLanes.withActivity(lane, report))));
     }
     return Async.all(all)

@@ -109,7 +109,7 @@ final class SettleHandler {
           .setLease(record.getLease())
           .setAction(SettleAction.SETTLE_ACTION_RETURN);
     }
-    var unused = split(queue, request.build(), null, null, false);
+    Async.detach(split(queue, request.build(), null, null, false));
   }
 
   private CompletableFuture<SettleResponse> split(

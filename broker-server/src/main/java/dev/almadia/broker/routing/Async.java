@@ -74,18 +74,7 @@ public final class Async {
   /** Runs a step with the answer of a future or with what it failed with. */
   public static <T> void whenDone(
       CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> step) {
-    CompletableFuture<T> unused =
-        future.whenComplete(
-            (answer, thrown) -> {
-              if (thrown != null) {
-                Defects.current().report(STEP, thrown);
-              }
-              try {
-                step.accept(answer, thrown);
-              } catch (Throwable e) {
-                Defects.current().reportLost(STEP, e);
-              }
-            });
+    Defects.whenDone(STEP, future, step);
   }
 
   /** Runs one of two steps: with the answer of a future, or with why there is none. */

@@ -146,24 +146,25 @@ public final class LeaderFanOut<R> {
   /** Ends when the answers are written down; never fails. */
   private CompletableFuture<?> storeAnswers(
       List<Integer> items, CompletableFuture<List<Decision<R>>> call, boolean wasForwarded) {
-    return call.handle(
-        (told, thrown) -> {
-          BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
-          for (int i = 0; i < items.size(); i++) {
-            int item = items.get(i);
-            Decision<R> answer =
-                told != null && told.size() == items.size()
-                    ? told.get(i)
-                    : Decision.refuse(error == null ? steps.noAnswer(item) : error);
-            open[item] = answer.isRefused() && steps.isRetryable(answer.error(), wasForwarded);
-            answers.set(
-                item,
-                open[item] && wasForwarded
-                    ? Decision.refuse(Retryable.lastAtOther(answer.error()))
-                    : answer);
-          }
-          return null;
-        });
+    return Async.watched(call)
+        .handle(
+            (told, thrown) -> {
+              BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
+              for (int i = 0; i < items.size(); i++) {
+                int item = items.get(i);
+                Decision<R> answer =
+                    told != null && told.size() == items.size()
+                        ? told.get(i)
+                        : Decision.refuse(error == null ? steps.noAnswer(item) : error);
+                open[item] = answer.isRefused() && steps.isRetryable(answer.error(), wasForwarded);
+                answers.set(
+                    item,
+                    open[item] && wasForwarded
+                        ? Decision.refuse(Retryable.lastAtOther(answer.error()))
+                        : answer);
+              }
+              return null;
+            });
   }
 
   private void ended() {

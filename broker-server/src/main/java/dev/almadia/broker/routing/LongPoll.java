@@ -2,6 +2,7 @@
 package dev.almadia.broker.routing;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.raft.shard.GroupView;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -15,16 +16,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Waits without a thread until a Raft group's view meets a condition, the deadline passes, or the
  * call ends. Then it runs the continuation once. It always removes its listener and timer.
  */
 public final class LongPoll {
-  private static final Logger LOG = LoggerFactory.getLogger(LongPoll.class);
-
   private final AtomicBoolean over = new AtomicBoolean();
   private final Runnable next;
   private final Context context;
@@ -135,7 +132,7 @@ public final class LongPoll {
     try {
       listening.close();
     } catch (Exception e) {
-      LOG.warn("a listener could not be removed", e);
+      Defects.current().reportLost("the removal of a listener", e);
     }
   }
 }

@@ -8,6 +8,7 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.Topics;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.KeyedRows;
 import dev.almadia.kafka.api.RequestContext;
@@ -278,7 +279,9 @@ final class TopicHandlers {
           context
               .executor()
               .schedule(
-                  () -> pollLeaders(context, topics, waitMs - LEADERS_POLL_MS, led),
+                  Defects.guarded(
+                      "the wait for leaders",
+                      () -> pollLeaders(context, topics, waitMs - LEADERS_POLL_MS, led)),
                   LEADERS_POLL_MS,
                   TimeUnit.MILLISECONDS);
     }

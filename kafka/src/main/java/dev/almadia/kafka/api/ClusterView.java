@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.LeaderTable;
 import io.grpc.Deadline;
 import java.util.List;
@@ -105,7 +106,8 @@ public final class ClusterView {
    * not know is unknown. Never fails.
    */
   public CompletableFuture<Boolean> catchUp(@Nullable Deadline deadline) {
-    return source.metadataBarrier(deadline).handle((passed, thrown) -> thrown == null);
+    return Async.watched(source.metadataBarrier(deadline))
+        .handle((passed, thrown) -> thrown == null);
   }
 
   /** Whether this broker poses as the whole cluster, and forwards what it does not lead. */

@@ -3,19 +3,16 @@ package dev.almadia.kafka.api;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.RetryClass;
 import java.util.Locale;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Translates the broker's errors to Kafka's. Any thread. */
 public final class KafkaErrors {
-  private static final Logger LOG = LoggerFactory.getLogger(KafkaErrors.class);
-
   private KafkaErrors() {}
 
   /**
@@ -91,7 +88,9 @@ public final class KafkaErrors {
     };
   }
 
-  /** The code and message for a failed future. A defect is logged, and its message is withheld. */
+  /**
+   * The code and message for a failed future. A defect is reported, and its message is withheld.
+   */
   public static ApiError of(Throwable thrown) {
     BrokerError error = Statuses.errorOf(thrown);
     if (error != null) {
@@ -101,7 +100,7 @@ public final class KafkaErrors {
       return new ApiError(
           Errors.forException(refusal), Failures.oneLine(String.valueOf(refusal.getMessage())));
     }
-    LOG.error("a Kafka request failed unexpectedly", thrown);
+    var unused = Defects.current().internalError("a Kafka request", thrown);
     return new ApiError(Errors.UNKNOWN_SERVER_ERROR);
   }
 

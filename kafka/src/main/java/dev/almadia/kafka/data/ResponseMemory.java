@@ -3,6 +3,7 @@ package dev.almadia.kafka.data;
 
 import dev.almadia.broker.partition.kafka.FetchMemory;
 import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.kafka.api.RequestContext;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +43,7 @@ final class ResponseMemory {
   /** The account of a request's connection. It is released when the request ends. */
   Account accountOf(RequestContext context) {
     Account account = context.connectionState(Account.class, Account::new);
-    var unused = context.finished().thenRun(account::release);
+    Async.detach(context.finished().thenRun(account::release).toCompletableFuture());
     return account;
   }
 

@@ -176,7 +176,7 @@ final class ShareHandlers {
                     .closeAll(opener)
                     .forEach(
                         (key, left) -> {
-                          var unused = ShareSettlements.release(queues, call, key.group(), left);
+                          Async.detach(ShareSettlements.release(queues, call, key.group(), left));
                         }),
             context.executor());
     return opener;

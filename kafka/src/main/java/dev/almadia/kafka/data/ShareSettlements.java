@@ -195,13 +195,13 @@ final class ShareSettlements {
   /** Returns leases that the client will not get. If that fails, they expire. */
   void giveBack(String topic, List<LeasedRecord> records) {
     Settlement.Builder back = Settlement.newBuilder().setAction(SettleAction.SETTLE_ACTION_RETURN);
-    var unused =
+    Async.detach(
         send(
             queues,
             context.call(),
             session.group(),
             topic,
-            records.stream().map(record -> back.setLease(record.getLease()).build()).toList());
+            records.stream().map(record -> back.setLease(record.getLease()).build()).toList()));
   }
 
   /** Releases the records of an ended session without a back-off. If that fails, they expire. */

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.group;
 
 import dev.almadia.broker.coordinator.core.PartitionKey;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.KafkaOffset;
@@ -66,13 +67,13 @@ final class CommitQueue {
             .limit(countMax)
             .takeWhile(request -> haveSameSender(first, request))
             .toList();
-    var unused =
+    Async.detach(
         coordinator
             .apply(merge(requests))
             .thenAcceptAsync(
                 response ->
                     onResponse(requests.size(), Errors.forCode((short) response.getError())),
-                eventLoop);
+                eventLoop));
   }
 
   private static boolean haveSameSender(KafkaGroupRequest one, KafkaGroupRequest other) {

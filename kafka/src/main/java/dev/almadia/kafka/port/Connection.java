@@ -2,6 +2,7 @@
 package dev.almadia.kafka.port;
 
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.kafka.api.Api;
 import io.netty.buffer.ByteBuf;
@@ -219,7 +220,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
       if (!isClosed) {
         advance();
       }
-    } catch (RuntimeException e) {
+    } catch (Throwable e) {
       fail(e);
     }
     if (isClosed) {
@@ -352,8 +353,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
       answer(exchange, response.join(), null);
       advanceLater();
     } else {
-      var unused =
-          response.whenComplete((body, thrown) -> execute(() -> answer(exchange, body, thrown)));
+      Defects.whenDone(
+          "a Kafka request",
+          response,
+          (body, thrown) -> execute(() -> answer(exchange, body, thrown)));
     }
   }
 
@@ -490,6 +493,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void fail(Throwable cause) {
+    if (!(cause instanceof IOException || cause instanceof DecoderException)) {
+      Defects.current().report("a Kafka connection", cause);
+    }
     if (isClosed) {
       return;
     }
@@ -497,8 +503,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
       port.onRefused(this, refusal);
     } else if (cause instanceof DecoderException) {
       port.onRefused(this, new Refusal(Refusal.Reason.UNAUTHENTICATED, "TLS failed"));
-    } else if (!(cause instanceof IOException)) {
-      LOG.error("the Kafka connection from {} failed", clientHost, cause);
+    } else if (Defects.isExpected(cause)) {
+      Defects.current().reportLost("a Kafka connection", cause);
     }
     close();
   }

@@ -70,7 +70,7 @@ final class BrokerAccessCalls extends BrokerAccessServiceGrpc.BrokerAccessServic
     List<CompletableFuture<List<Integer>>> waits = new ArrayList<>();
     for (int id : context.image().brokers().keySet()) {
       waits.add(
-          awaitAt(id, revision)
+          Async.watched(awaitAt(id, revision))
               .handle(
                   (answer, thrown) ->
                       answer != null && answer.getApplied() ? List.of() : List.of(id)));

@@ -9,6 +9,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
@@ -427,13 +428,13 @@ public final class ClusterBootstrap implements AutoCloseable {
     for (Endpoint endpoint : addressesToAsk()) {
       int seed = seedOf(endpoint);
       begun.add(
-          forwarder
-              .unary(
-                  Forwarder.Destination.of(seed),
-                  BrokerServiceGrpc.getAskClusterMethod(),
-                  request,
-                  Forwarder.Effect.READ,
-                  Deadline.after(ASK_MS, TimeUnit.MILLISECONDS, ticker))
+          Async.watched(
+                  forwarder.unary(
+                      Forwarder.Destination.of(seed),
+                      BrokerServiceGrpc.getAskClusterMethod(),
+                      request,
+                      Forwarder.Effect.READ,
+                      Deadline.after(ASK_MS, TimeUnit.MILLISECONDS, ticker)))
               .handle(
                   (answer, thrown) -> {
                     note(seed, endpoint, thrown == null ? answer : null);
@@ -444,6 +445,7 @@ public final class ClusterBootstrap implements AutoCloseable {
                   }));
     }
     calls = begun;
+    calls.forEach(Async::detach);
   }
 
   /**
@@ -512,13 +514,13 @@ public final class ClusterBootstrap implements AutoCloseable {
     int position = seedOf(leader);
     calls =
         List.of(
-            forwarder
-                .unary(
-                    Forwarder.Destination.of(position),
-                    BrokerServiceGrpc.getRegisterBrokerMethod(),
-                    RegisterBrokerRequest.newBuilder().setBroker(registration).build(),
-                    Forwarder.Effect.READ,
-                    Deadline.after(REGISTER_MS, TimeUnit.MILLISECONDS, ticker))
+            Async.watched(
+                    forwarder.unary(
+                        Forwarder.Destination.of(position),
+                        BrokerServiceGrpc.getRegisterBrokerMethod(),
+                        RegisterBrokerRequest.newBuilder().setBroker(registration).build(),
+                        Forwarder.Effect.READ,
+                        Deadline.after(REGISTER_MS, TimeUnit.MILLISECONDS, ticker)))
                 .handle(
                     (answer, thrown) -> {
                       if (thrown == null) {
@@ -532,6 +534,7 @@ public final class ClusterBootstrap implements AutoCloseable {
                       }
                       return null;
                     }));
+    calls.forEach(Async::detach);
     return true;
   }
 

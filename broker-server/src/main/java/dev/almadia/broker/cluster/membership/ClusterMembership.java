@@ -8,6 +8,8 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
+import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
@@ -132,6 +134,7 @@ public final class ClusterMembership {
       identity.setClusterId(image.clusterId());
       LOG.info("belongs to cluster {}", image.clusterId());
     } catch (RuntimeException e) {
+      Defects.current().report("the note of the cluster id", e);
       fatal.accept(e);
     }
   }
@@ -157,16 +160,16 @@ public final class ClusterMembership {
 
   private void follow(CompletableFuture<?> call) {
     calling = true;
-    var unused =
-        call.whenComplete(
-            (answer, thrown) -> {
-              calling = false;
-              if (thrown != null) {
-                report(thrown);
-              } else if (answer instanceof MetadataResult result && result.outcome().isRefused()) {
-                report(new BrokerException(result.outcome().error()));
-              }
-            });
+    Async.whenDone(
+        call,
+        (answer, thrown) -> {
+          calling = false;
+          if (thrown != null) {
+            report(thrown);
+          } else if (answer instanceof MetadataResult result && result.outcome().isRefused()) {
+            report(new BrokerException(result.outcome().error()));
+          }
+        });
   }
 
   /** Logged when it begins or changes; the next turn tries again. */

@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster.membership;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -126,22 +127,25 @@ public final class DamageReports {
   /** The result shows in the metadata. Also calls its own internal port if this broker leads. */
   private void tell(int leader, ReportDamageRequest request) {
     call =
-        forwarder
-            .unary(
-                Forwarder.Destination.of(leader),
-                BrokerServiceGrpc.getReportDamageMethod(),
-                request,
-                Forwarder.Effect.WRITE,
-                context.deadlineAfter(CALL_MS))
-            .whenComplete(
-                (answer, thrown) -> {
-                  if (thrown == null) {
-                    LOG.warn(
-                        "rebuilding damaged replicas, as far as others have a majority: Raft groups {}",
-                        request.getReplicasList().stream().map(LostReplica::getGroupId).toList());
-                  } else {
-                    LOG.debug("damaged replicas are not given up yet", thrown);
-                  }
-                });
+        Async.watched(
+            forwarder
+                .unary(
+                    Forwarder.Destination.of(leader),
+                    BrokerServiceGrpc.getReportDamageMethod(),
+                    request,
+                    Forwarder.Effect.WRITE,
+                    context.deadlineAfter(CALL_MS))
+                .whenComplete(
+                    (answer, thrown) -> {
+                      if (thrown == null) {
+                        LOG.warn(
+                            "rebuilding damaged replicas, as far as others have a majority: Raft groups {}",
+                            request.getReplicasList().stream()
+                                .map(LostReplica::getGroupId)
+                                .toList());
+                      } else {
+                        LOG.debug("damaged replicas are not given up yet", thrown);
+                      }
+                    }));
   }
 }

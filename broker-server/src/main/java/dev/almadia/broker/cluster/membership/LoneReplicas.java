@@ -94,7 +94,7 @@ public final class LoneReplicas {
     Async.whenDone(rewind, (answer, thrown) -> logRefusal(thrown));
     rewinding.clear();
     waiting.forEach(view -> rewinding.add(view.groupId()));
-    rewind = step.apply(waiting);
+    rewind = Async.watched(step.apply(waiting));
   }
 
   private void logRefusal(@Nullable Throwable thrown) {
@@ -113,7 +113,7 @@ public final class LoneReplicas {
   /** Forcing clears the target, so it is set again. */
   private void goOn(GroupView view) {
     long raftGroupId = view.groupId();
-    var unused = context.raft().forceConfig(raftGroupId, List.of(view.selfId()));
+    Async.detach(context.raft().forceConfig(raftGroupId, List.of(view.selfId())));
     // Read afterwards: a target that came in between has reached the replica, or is in this image.
     MetadataImage image = context.image();
     PartitionOfTopic placed = image.partitionOf(raftGroupId);

@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -189,26 +190,29 @@ public final class MetadataRebuild {
 
   private void ask(int leader) {
     call =
-        parts
-            .forwarder()
-            .unary(
-                Forwarder.Destination.of(leader),
-                BrokerServiceGrpc.getReportDamageMethod(),
-                ReportDamageRequest.newBuilder()
-                    .setIncarnation(context.identity().incarnation())
-                    .addReplicas(
-                        LostReplica.newBuilder().setGroupId(GROUP).setReplicaId(context.brokerId()))
-                    .build(),
-                Forwarder.Effect.WRITE,
-                context.deadlineAfter(CALL_MS))
-            .whenComplete(
-                (answer, thrown) -> {
-                  if (thrown != null) {
-                    refused(Statuses.errorOf(thrown));
-                  } else if (answer.getMetadataLife() > 0) {
-                    granted = answer;
-                  }
-                });
+        Async.watched(
+            parts
+                .forwarder()
+                .unary(
+                    Forwarder.Destination.of(leader),
+                    BrokerServiceGrpc.getReportDamageMethod(),
+                    ReportDamageRequest.newBuilder()
+                        .setIncarnation(context.identity().incarnation())
+                        .addReplicas(
+                            LostReplica.newBuilder()
+                                .setGroupId(GROUP)
+                                .setReplicaId(context.brokerId()))
+                        .build(),
+                    Forwarder.Effect.WRITE,
+                    context.deadlineAfter(CALL_MS))
+                .whenComplete(
+                    (answer, thrown) -> {
+                      if (thrown != null) {
+                        refused(Statuses.errorOf(thrown));
+                      } else if (answer.getMetadataLife() > 0) {
+                        granted = answer;
+                      }
+                    }));
   }
 
   private void refused(@Nullable BrokerError error) {

@@ -6,6 +6,7 @@ import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
@@ -114,19 +115,21 @@ public final class MoveCompletionReports {
     Route route = router.routeMetadata(Hop.PROXY);
     if (route instanceof Route.Local) {
       call =
-          context.proposeMetadata(
-              MetadataCommand.newBuilder()
-                  .setTimeMs(context.wallMillis())
-                  .setSettleGroups(SettleGroups.newBuilder().addAllGroups(settled))
-                  .build());
+          Async.watched(
+              context.proposeMetadata(
+                  MetadataCommand.newBuilder()
+                      .setTimeMs(context.wallMillis())
+                      .setSettleGroups(SettleGroups.newBuilder().addAllGroups(settled))
+                      .build()));
     } else if (route instanceof Route.Forward forward) {
       call =
-          forwarder.unary(
-              Forwarder.Destination.of(forward.brokerId()),
-              BrokerServiceGrpc.getSettleReplicasMethod(),
-              SettleReplicasRequest.newBuilder().addAllGroups(settled).build(),
-              Forwarder.Effect.WRITE,
-              context.deadlineAfter(CALL_MS));
+          Async.watched(
+              forwarder.unary(
+                  Forwarder.Destination.of(forward.brokerId()),
+                  BrokerServiceGrpc.getSettleReplicasMethod(),
+                  SettleReplicasRequest.newBuilder().addAllGroups(settled).build(),
+                  Forwarder.Effect.WRITE,
+                  context.deadlineAfter(CALL_MS)));
     }
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import dev.almadia.broker.cluster.core.DiskRollbackDetector;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.internal.v1.DiskPosition;
 import dev.almadia.internal.v1.DiskPositions;
@@ -217,6 +218,7 @@ public final class PeerDiskPositions {
                   .build()));
       written(positions);
     } catch (RuntimeException e) {
+      Defects.current().report("the note of disk positions", e);
       LOG.debug("cannot store the peers' disk positions; the next turn tries again", e);
       written(Map.of());
     }

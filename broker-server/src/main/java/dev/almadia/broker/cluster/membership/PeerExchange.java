@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.peer.HelloExtension;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -129,7 +130,7 @@ public final class PeerExchange implements HelloExtension {
   }
 
   private void askClock(int brokerId) {
-    var unused =
+    Async.detach(
         forwarder
             .unary(
                 Forwarder.Destination.of(brokerId),
@@ -137,6 +138,6 @@ public final class PeerExchange implements HelloExtension {
                 GetBrokerStatusRequest.getDefaultInstance(),
                 Forwarder.Effect.READ,
                 Deadline.after(CLOCK_CALL_MS, TimeUnit.MILLISECONDS, ticker))
-            .thenAccept(answer -> clocks.heard(brokerId, answer.getClockMs()));
+            .thenAccept(answer -> clocks.heard(brokerId, answer.getClockMs())));
   }
 }

@@ -75,7 +75,7 @@ public final class MonitorQueries {
       return CompletableFuture.completedFuture(load.history(request));
     }
     if (request.hasBrokerId()) {
-      return askOther(brokerId, ClusterServiceGrpc.getGetHistoryMethod(), request)
+      return Async.watched(askOther(brokerId, ClusterServiceGrpc.getGetHistoryMethod(), request))
           .exceptionally(thrown -> merge(Map.of(), Set.of(brokerId)));
     }
     Caller caller = CallContext.current().caller();

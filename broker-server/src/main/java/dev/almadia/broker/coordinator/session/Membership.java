@@ -230,7 +230,7 @@ final class Membership {
   void away() {
     GroupCommand rest = commands.rest();
     if (rest != null && !context.isAtMostOnce()) {
-      var unused = changes.change(rest, () -> false);
+      Async.detach(changes.change(rest, () -> false));
     }
     sendLast(
         GroupCommand.newBuilder()

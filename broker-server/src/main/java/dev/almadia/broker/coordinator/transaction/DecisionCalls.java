@@ -262,12 +262,20 @@ public final class DecisionCalls {
     if (known.getPendingCount() == 0 || waitMs <= 0) {
       return CompletableFuture.completedFuture(answerOf(commit, known));
     }
-    return decide(
-            requestFor(commit).setAwait(commit.getHandle().getId()).setWaitMs(waitMs).build(), call)
-        .thenCompose(
-            more ->
-                released(
-                    commit, known.toBuilder().clearPending().mergeFrom(more).build(), until, call))
+    return Async.watched(
+            decide(
+                    requestFor(commit)
+                        .setAwait(commit.getHandle().getId())
+                        .setWaitMs(waitMs)
+                        .build(),
+                    call)
+                .thenCompose(
+                    more ->
+                        released(
+                            commit,
+                            known.toBuilder().clearPending().mergeFrom(more).build(),
+                            until,
+                            call)))
         .exceptionally(thrown -> answerOf(commit, known));
   }
 

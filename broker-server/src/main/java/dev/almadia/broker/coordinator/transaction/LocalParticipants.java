@@ -64,7 +64,7 @@ final class LocalParticipants {
     byParticipant.forEach(
         (participant, parts) ->
             each.add(
-                deliver(participant, parts)
+                Async.watched(deliver(participant, parts))
                     .handle(
                         (released, thrown) ->
                             released == null

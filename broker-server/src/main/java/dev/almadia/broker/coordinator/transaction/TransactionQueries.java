@@ -87,7 +87,7 @@ final class TransactionQueries {
         .thenCompose(
             found -> {
               TransactionInfo info = found.transactions.getOrDefault(name, infoOf(name).build());
-              return withStates(id.log(), List.of(info), call)
+              return Async.watched(withStates(id.log(), List.of(info), call))
                   .exceptionallyCompose(
                       thrown ->
                           info.getStagedCount() > 0
@@ -137,8 +137,7 @@ final class TransactionQueries {
                     TreeMap::new,
                     Collectors.toList()));
     List<CompletableFuture<List<TransactionInfo>>> asked = new ArrayList<>();
-    byLog.forEach(
-        (log, infos) -> asked.add(withStates(log, infos, call).exceptionally(thrown -> infos)));
+    byLog.forEach((log, infos) -> asked.add(Async.orElse(withStates(log, infos, call), infos)));
     return Async.all(asked)
         .thenApply(
             all -> {
@@ -207,7 +206,7 @@ final class TransactionQueries {
                       request,
                       Forwarder.Effect.READ,
                       broker.deadlineAfter(waitMs));
-      asked.add(answer.handle((page, thrown) -> listing.addPage(brokerId, page)));
+      asked.add(Async.watched(answer).handle((page, thrown) -> listing.addPage(brokerId, page)));
     }
     return Async.all(asked).thenApply(all -> listing);
   }
@@ -269,7 +268,7 @@ final class TransactionQueries {
       }
     }
     // A Raft group that has just lost its leader is left out, as one that has none.
-    reads.replaceAll(read -> read.exceptionally(thrown -> listing));
+    reads.replaceAll(read -> Async.orElse(read, listing));
     return Async.all(reads).thenApply(all -> listing.page());
   }
 

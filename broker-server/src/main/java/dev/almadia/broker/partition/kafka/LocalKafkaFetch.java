@@ -153,7 +153,7 @@ final class LocalKafkaFetch {
         until.minimum(broker.deadlineAfter(WAIT_STEP_MS)),
         context,
         () -> woken.complete(true));
-    var unused = woken.thenRun(() -> resume(false));
+    Async.detach(woken.thenRun(() -> resume(false)));
   }
 
   /** Timers count whole milliseconds. */

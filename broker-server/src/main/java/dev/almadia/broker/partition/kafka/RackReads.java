@@ -57,11 +57,12 @@ record RackReads(PartitionReads reads) {
             new LeaderEndOffsets.Source(
                 known.topic().name(), known.topic().topicId(), known.partition().partition(), id);
         asked.add(
-            reads
-                .leaderEnds()
-                .endOf(source, STALE_NANOS - CATCH_UP_NANOS)
-                .thenAccept(end -> plan.leaderEnds().put(id, end))
-                .exceptionally(noLeader -> null));
+            Async.orElse(
+                reads
+                    .leaderEnds()
+                    .endOf(source, STALE_NANOS - CATCH_UP_NANOS)
+                    .thenAccept(end -> plan.leaderEnds().put(id, end)),
+                null));
       } else if (!isNear
           && view.role() == Role.LEADER
           && PartitionImage.brokersOf(known.partition().present()).stream()

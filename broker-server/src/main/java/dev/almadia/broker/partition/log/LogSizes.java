@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.raft.shard.GroupView;
@@ -60,10 +61,8 @@ public final class LogSizes {
       return CompletableFuture.completedFuture(known(raftGroups));
     }
     // If the pool is full, readers come first, and the sizes stay as they are.
-    return context
-        .readPool()
-        .supply(() -> measure(missing))
-        .thenCompose(this::refine)
+    return Async.watched(
+            context.readPool().supply(() -> measure(missing)).thenCompose(this::refine))
         .handle((ok, full) -> known(raftGroups));
   }
 

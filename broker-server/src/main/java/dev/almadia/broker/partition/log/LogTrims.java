@@ -13,6 +13,7 @@ import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.internal.v1.Segment;
@@ -118,7 +119,7 @@ public final class LogTrims {
     if (!trimsInTwoSteps()) {
       broker.raft().advanceLogStart(raftGroupId, point.index());
     } else if (point.records() > 0) {
-      var unused = hideBefore(point.startOffset());
+      Async.detach(hideBefore(point.startOffset()));
     }
   }
 
@@ -142,7 +143,7 @@ public final class LogTrims {
         && (lastUsedIndex >= view.firstIndex()
             || TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex()))) {
       // On the shard's thread: no release may come between the view and the table.
-      var unused = LeaderReads.read(broker, raftGroupId, this::maybeRemoveAllButStaged);
+      Async.detach(LeaderReads.read(broker, raftGroupId, this::maybeRemoveAllButStaged));
     }
   }
 

@@ -199,8 +199,7 @@ public final class Partition {
    * that fails, so the estimate stands if the store does not answer soon.
    */
   public <T> CompletableFuture<T> refine(ReadPool pool, T estimate, Supplier<T> exact) {
-    return read(pool, exact)
-        .exceptionally(thrown -> estimate)
+    return Async.orElse(read(pool, exact), estimate)
         .applyToEither(Async.pause(broker, REFINE_MS).thenApply(over -> estimate), best -> best);
   }
 

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
@@ -38,8 +39,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serves one ProduceStream. Batches are checked on the event loop, or on the read pool if that is
@@ -52,8 +51,6 @@ import org.slf4j.LoggerFactory;
  * records follow a gap.
  */
 public final class ProduceStreamSession implements StreamObserver<OpaqueProduceStreamRequest> {
-  private static final Logger LOG = LoggerFactory.getLogger(ProduceStreamSession.class);
-
   /** Most batch ids in an error. gRPC limits its trailers to 8 KiB. */
   private static final int DOUBTFUL_BATCHES_MAX = 200;
 
@@ -621,14 +618,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
   }
 
   private void onDefect(Throwable thrown) {
-    LOG.error("a produce stream broke", thrown);
-    sync.execute(
-        () ->
-            end(
-                BrokerError.of(
-                    ErrorReason.ERROR_REASON_INTERNAL,
-                    "Internal error; see the broker's log",
-                    "broker_id",
-                    broker.brokerId())));
+    BrokerError error = Defects.current().internalError("a produce stream", thrown);
+    sync.execute(() -> end(error.with("broker_id", broker.brokerId())));
   }
 }

@@ -53,7 +53,7 @@ public final class FetchHandler {
     Context.CancellableContext wait = call.context().withCancellation();
     long number = lastWait.incrementAndGet();
     waits.put(number, wait);
-    return read(request, call.in(wait))
+    return Async.watched(read(request, call.in(wait)))
         .exceptionallyCompose(
             thrown ->
                 wait.isCancelled() && !call.context().isCancelled()

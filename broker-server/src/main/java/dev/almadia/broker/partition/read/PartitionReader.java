@@ -218,7 +218,7 @@ public final class PartitionReader {
       CompletableFuture<OpaqueFetchResponse> read =
           needsLeader || localFollower() == null
               ? readLocal(raftGroupId, waitUntil, GroupView::leads)
-              : readFollower(raftGroupId)
+              : Async.watched(readFollower(raftGroupId))
                   .exceptionallyCompose(
                       thrown -> {
                         needsLeader = true;

@@ -25,7 +25,7 @@ public final class StreamExecutor {
         new SynchronizationContext(
             (thread, thrown) -> {
               BrokerError error = Defects.current().internalError("a consumer's stream", thrown);
-              execute(() -> fail.accept(error));
+              execute(() -> fail.accept(error.with("broker_id", broker.brokerId())));
             });
   }
 

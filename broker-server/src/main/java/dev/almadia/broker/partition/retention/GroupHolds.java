@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.retention;
 
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.PartitionRecord;
@@ -98,10 +99,10 @@ public final class GroupHolds {
             progress == null ? Map.of() : progress.offsets(),
             progress != null && progress.isAnswered());
     known.put(group, asked);
-    var unused =
+    Async.detach(
         groups
             .apply(group)
-            .thenAccept(answer -> known.put(group, new Progress(now, offsetsOf(answer), true)));
+            .thenAccept(answer -> known.put(group, new Progress(now, offsetsOf(answer), true))));
     return asked;
   }
 

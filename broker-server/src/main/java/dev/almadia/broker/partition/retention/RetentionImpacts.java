@@ -80,7 +80,7 @@ public final class RetentionImpacts {
         asked.entrySet().stream()
             .map(
                 one ->
-                    ask(one.getKey(), one.getValue().build())
+                    Async.watched(ask(one.getKey(), one.getValue().build()))
                         .handle(
                             (answer, thrown) -> {
                               if (thrown == null) {
@@ -132,9 +132,10 @@ public final class RetentionImpacts {
         if (view != null && view.leads()) {
           Partition partition = partitions.get(raftGroupId);
           reads.add(
-              partition
-                  .read(lane, () -> measure(partition, view, limits))
-                  .thenAccept(impact -> impacts.put(raftGroupId, impact))
+              Async.watched(
+                      partition
+                          .read(lane, () -> measure(partition, view, limits))
+                          .thenAccept(impact -> impacts.put(raftGroupId, impact)))
                   .exceptionally(
                       thrown -> {
                         LOG.debug("Raft group {} cannot be measured", raftGroupId, thrown);

@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class Authenticator implements AutoCloseable {
   private static final String BEARER = "Bearer ";
   private static final String BASIC = "Basic ";
+  private static final String CHECK = "the check of credentials";
   private static final int TOKEN_CHARS_MAX = 8 << 10;
 
   private final Supplier<AccessImage> access;
@@ -147,20 +148,19 @@ public final class Authenticator implements AutoCloseable {
       CompletableFuture<Caller> identity,
       CompletableFuture<Caller> result,
       Consumer<Throwable> onRefusal) {
-    var unused =
-        identity
-            .thenApply(caller -> recheck(caller).map(ok -> caller).value())
-            .whenComplete(
-                (caller, thrown) -> {
-                  if (thrown == null) {
-                    result.complete(caller);
-                  } else if (causeOf(thrown) instanceof BrokerException refused
-                      && refused.error().retryAfterMs() == 0) {
-                    onRefusal.accept(refused);
-                  } else {
-                    result.completeExceptionally(causeOf(thrown));
-                  }
-                });
+    Defects.whenDone(
+        CHECK,
+        identity.thenApply(caller -> recheck(caller).map(ok -> caller).value()),
+        (caller, thrown) -> {
+          if (thrown == null) {
+            result.complete(caller);
+          } else if (causeOf(thrown) instanceof BrokerException refused
+              && refused.error().retryAfterMs() == 0) {
+            onRefusal.accept(refused);
+          } else {
+            result.completeExceptionally(causeOf(thrown));
+          }
+        });
   }
 
   private static Throwable causeOf(Throwable thrown) {
@@ -188,19 +188,18 @@ public final class Authenticator implements AutoCloseable {
       Supplier<CompletableFuture<Caller>> identify,
       CompletableFuture<Caller> result,
       @Nullable SocketAddress address) {
-    var unused =
-        barrier
-            .get()
-            .whenComplete(
-                (passed, thrown) -> {
-                  Consumer<Throwable> refuse =
-                      last -> refuse(result, thrown == null ? last : causeOf(thrown), address);
-                  if (access.get().revision() == revision) {
-                    refuse.accept(refusal);
-                  } else {
-                    settle(identify.get(), result, refuse);
-                  }
-                });
+    Defects.whenDone(
+        CHECK,
+        barrier.get(),
+        (passed, thrown) -> {
+          Consumer<Throwable> refuse =
+              last -> refuse(result, thrown == null ? last : causeOf(thrown), address);
+          if (access.get().revision() == revision) {
+            refuse.accept(refusal);
+          } else {
+            settle(identify.get(), result, refuse);
+          }
+        });
   }
 
   private void refuse(

@@ -2,6 +2,7 @@
 package dev.almadia.broker.security.auth;
 
 import com.nimbusds.jose.jwk.JWKSet;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.security.SecurityRuntime;
 import io.micrometer.core.instrument.Counter;
@@ -51,7 +52,7 @@ final class SigningKeys {
   /** Loads the keys now and periodically. */
   void keepFresh() {
     var unusedTimer = runtime.schedule(this::keepFresh, REFRESH_MS);
-    var unusedLoad = refresh();
+    Defects.whenDone("the load of signing keys", refresh(), (isNew, thrown) -> {});
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server.gate;
 
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.transport.grpc.Answers;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -25,6 +26,7 @@ final class DelayedListener<Q> extends ServerCall.Listener<Q> {
     events =
         new SynchronizationContext(
             (thread, thrown) -> {
+              Defects.current().report("a delayed call", thrown);
               target = new ServerCall.Listener<>() {};
               Answers.quietly(() -> call.close(Status.UNKNOWN.withCause(thrown), new Metadata()));
             });

@@ -3,6 +3,7 @@ package dev.almadia.broker.server.gate;
 
 import com.google.protobuf.Message;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCallListener;
@@ -83,7 +84,7 @@ public final class FirstUse implements ServerInterceptor {
           DelayedListener<Q> delayed = new DelayedListener<>(call);
           target = delayed;
           Runnable start = Context.current().wrap(() -> delayed.start(() -> handler));
-          var unused = createAll(missing).whenComplete((done, thrown) -> start.run());
+          Async.whenDone(createAll(missing), (done, thrown) -> start.run());
         }
         target.onMessage(message);
       }

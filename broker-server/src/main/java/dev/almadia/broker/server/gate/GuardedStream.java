@@ -10,6 +10,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.tls.AcceptedConnections;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -279,6 +280,8 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   /** Closes the call without the handler, which sees a cancellation. */
   private void fail(Throwable thrown) {
+    // The call may be closed already, and then nobody looks at the status.
+    Defects.current().report("a guarded stream", thrown);
     close(Status.UNKNOWN.withCause(thrown), new Metadata());
     endHandler(true);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import dev.almadia.broker.metrics.Defects;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -19,6 +20,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Answers {
   private static final Logger LOG = LoggerFactory.getLogger(Answers.class);
+
+  private static final String ANSWER = "the answer to a call";
 
   private Answers() {}
 
@@ -42,24 +45,28 @@ public final class Answers {
       CompletableFuture<T> future,
       Function<T, R> answerOf,
       Consumer<T> free) {
-    var unused =
-        future.whenComplete(
-            (result, thrown) -> {
-              if (thrown == null) {
-                send(observer, answerOf.apply(result));
-                free.accept(result);
-              } else {
-                quietly(() -> observer.onError(statusOf(thrown)));
-              }
-            });
+    Defects.whenDone(
+        ANSWER,
+        future,
+        (result, thrown) -> {
+          if (thrown == null) {
+            send(observer, answerOf.apply(result));
+            free.accept(result);
+          } else {
+            quietly(() -> observer.onError(statusOf(thrown)));
+          }
+        });
   }
 
   /** Runs a step on a call whose client may have disconnected. */
   public static void quietly(Runnable step) {
     try {
       step.run();
-    } catch (RuntimeException e) {
+    } catch (StatusRuntimeException | IllegalStateException e) {
+      // gRPC throws these for a call that is cancelled or closed.
       LOG.debug("the caller is gone", e);
+    } catch (RuntimeException e) {
+      Defects.current().report(ANSWER, e);
     }
   }
 

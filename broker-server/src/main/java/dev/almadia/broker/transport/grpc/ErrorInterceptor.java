@@ -148,6 +148,11 @@ final class ErrorInterceptor implements ServerInterceptor {
       guarded(super::onCancel);
     }
 
+    @Override
+    public void onComplete() {
+      Defects.guarded(call.name(), super::onComplete).run();
+    }
+
     private void guarded(Runnable step) {
       if (call.broken) {
         return;

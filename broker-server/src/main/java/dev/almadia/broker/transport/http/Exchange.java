@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.http;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metrics.Defects;
 import io.grpc.Context;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.DefaultHttpResponse;
@@ -158,7 +159,7 @@ final class Exchange implements Executor {
             (result, thrown) -> {
               try {
                 step.run();
-              } catch (RuntimeException | StackOverflowError e) {
+              } catch (Throwable e) {
                 fail(e);
               }
             },
@@ -173,6 +174,8 @@ final class Exchange implements Executor {
   void fail(Throwable thrown) {
     if (!context.isCancelled()) {
       onFailure.accept(HttpFailure.of(thrown));
+    } else {
+      Defects.current().report("HTTP", thrown);
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.http;
 
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.broker.transport.grpc.QuotaGate;
 import io.grpc.Attributes;
@@ -12,6 +13,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.CodecException;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -29,6 +31,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.Objects;
@@ -51,6 +54,7 @@ import org.slf4j.LoggerFactory;
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
+  private static final String WHERE = "an HTTP connection";
   private static final int HEADER_BYTES_MAX = 8 << 10;
 
   /** A request passes these in order. A refusal skips BODY; RESPONSE leads to IDLE or CLOSING. */
@@ -139,7 +143,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private Future<?> schedule(Runnable task, int millis) {
-    return channel.eventLoop().schedule(task, millis, TimeUnit.MILLISECONDS);
+    return channel
+        .eventLoop()
+        .schedule(Defects.guarded(WHERE, task), millis, TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -336,7 +342,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    LOG.debug("HTTP connection from {} failed", channel.remoteAddress(), cause);
+    if (cause instanceof IOException || cause instanceof CodecException) {
+      LOG.debug("HTTP connection from {} failed", channel.remoteAddress(), cause);
+    } else {
+      Defects.current().report(WHERE, cause);
+    }
     close();
   }
 
@@ -347,7 +357,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   /** Runs a task on the event loop, unless the port is closed. Any thread. */
   void onLoop(Runnable task) {
     try {
-      channel.eventLoop().execute(task);
+      channel.eventLoop().execute(Defects.guarded(WHERE, task));
     } catch (RejectedExecutionException e) {
       LOG.debug("the HTTP port is closed", e);
     }
