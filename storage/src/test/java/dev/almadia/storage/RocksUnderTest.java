@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 
 /**
  * The real store. A kill is a copy of its files as they are; after a power loss the newest file of
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.Tag;
  * sync, however often it was synced since: the store never writes to it again, but under another
  * name.
  */
-@Tag("integration")
 public final class RocksUnderTest implements StoreUnderTest {
   private final Path temp;
   private final StoreOptions options;

@@ -5,6 +5,7 @@ import static dev.almadia.broker.Waits.HANG_MS;
 import static dev.almadia.broker.Waits.await;
 
 import com.google.protobuf.FieldMask;
+import dev.almadia.broker.Tiers;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -61,6 +62,7 @@ public final class LiveCluster implements AutoCloseable {
    */
   public LiveCluster(Path directory, int size, DataLimits limits, @Nullable GroupCalls groups)
       throws Exception {
+    Tiers.requireIntegration();
     this.groups = groups;
     this.directory = directory;
     this.limits = limits;

@@ -6,6 +6,7 @@ import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import dev.almadia.broker.Tiers;
 import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.Decision;
@@ -47,6 +48,7 @@ public final class TestCluster implements AutoCloseable {
   private final List<ManagedChannel> allChannels = new CopyOnWriteArrayList<>();
   private TestCertificates certificates;
   private int logFamilies = LOG_FAMILIES;
+  private boolean isForSmokeTest;
   final List<Throwable> fatal = new ArrayList<>();
 
   public TestCluster(Path folder, int count) throws IOException {
@@ -94,6 +96,12 @@ public final class TestCluster implements AutoCloseable {
   /** New directories get as many log families as those of a real broker. */
   public TestCluster withAllLogFamilies() {
     logFamilies = StoreOptions.defaults().logs();
+    return this;
+  }
+
+  /** Lets {@link ClusterSmokeTest} start brokers among the unit tests. */
+  TestCluster forSmokeTest() {
+    isForSmokeTest = true;
     return this;
   }
 
@@ -153,6 +161,9 @@ public final class TestCluster implements AutoCloseable {
 
   private Broker start(int id, Map<String, String> settings)
       throws ConfigException, StartupException {
+    if (!isForSmokeTest) {
+      Tiers.requireIntegration();
+    }
     Broker broker =
         Broker.start(
             ConfigLoader.load(null, settings),

@@ -21,10 +21,12 @@ import dev.almadia.storage.testing.WorkloadRun;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the simulated and the real store give the same results for the same input. */
+@Tag("integration")
 class SameWorkloadTest {
   @TempDir Path temp;
 
