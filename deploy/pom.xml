@@ -107,11 +107,10 @@
                 <delete dir="${project.build.directory}/node"/>
                 <mkdir dir="${project.build.directory}/node"/>
                 <exec executable="${project.basedir}/../clients/build" failifexecutionfails="false" resultproperty="node.result"
-                      outputproperty="node.output">
+                      output="${project.build.directory}/node.log">
                   <arg value="--pack"/>
                   <arg value="${project.build.directory}/node"/>
                 </exec>
-                <property name="node.output" value="clients/build needs bash"/>
                 <!-- Level error is the one that `mvn -q` shows. It does not fail the build. -->
                 <condition property="node.isLeftOut">
                   <not>
@@ -119,7 +118,7 @@
                   </not>
                 </condition>
                 <echo xmlns:if="ant:if" if:set="node.isLeftOut" level="error"
-                      message="The archive is built without the Node package: ${node.output}"/>
+                      message="The archive is built without the Node package, which needs bash, npm, protoc and Python; see deploy/target/node.log"/>
               </target>
             </configuration>
           </execution>
