@@ -187,7 +187,10 @@ class InvalidAdminRequestsTest {
       taken.remove("initial-brokers");
       taken.put("join", "127.0.0.1:" + cluster.internalPort(1));
       assertStaysOut(
-          taken, ErrorReason.ERROR_REASON_BROKER_ID_IN_USE, "Broker id 3 is in use by the broker");
+          cluster,
+          taken,
+          ErrorReason.ERROR_REASON_BROKER_ID_IN_USE,
+          "Broker id 3 is in use by the broker");
 
       other.stop(1);
       other.stop(2);
@@ -248,9 +251,10 @@ class InvalidAdminRequestsTest {
     }
   }
 
-  private void assertStaysOut(Map<String, String> settings, ErrorReason problem, String... words)
+  private void assertStaysOut(
+      TestCluster cluster, Map<String, String> settings, ErrorReason problem, String... words)
       throws Exception {
-    Broker broker = Broker.start(ConfigLoader.load(null, settings), (failed, cause) -> {});
+    Broker broker = cluster.startOutsider(settings);
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", broker.publicPort()).usePlaintext().build();
     try {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.config.ObjectStoreConfig;
@@ -9,6 +10,7 @@ import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.metrics.Measurements;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.log.LocalPartitions;
@@ -29,6 +31,7 @@ import dev.almadia.broker.security.TestAccess;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.broker.transport.grpc.ForwardingChannel;
 import dev.almadia.broker.transport.grpc.GrpcLoops;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
@@ -50,9 +53,12 @@ import dev.almadia.storage.RocksLogStore;
 import dev.almadia.storage.SegmentFiles;
 import dev.almadia.storage.StoreOptions;
 import dev.almadia.v1.ConsumeRequest;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Deadline;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -66,9 +72,11 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -83,9 +91,15 @@ import org.jspecify.annotations.Nullable;
 final class LiveBroker implements BrokerContext {
   private final AccessControl access = new TestAccess().control;
 
-  private static final GrpcLoops LOOPS = new GrpcLoops("live-broker", 2);
+  /** Runs the callbacks of calls to other brokers. It outlives a kill, as the channels do. */
+  private static final Executor ANSWERS =
+      Executors.newCachedThreadPool(new ThreadFactoryBuilder().setDaemon(true).build());
+
   private static final RaftTimings TIMINGS = new RaftTimings(20, 75, 5);
 
+  private final Defects defects = Defects.current();
+  private final ThreadFactory threadFactory = defects.threads(Executors.defaultThreadFactory());
+  private final GrpcLoops loops = new GrpcLoops("live-broker", 2);
   private final LiveCluster cluster;
   private final int brokerId;
   private final RocksLogStore store;
@@ -93,8 +107,9 @@ final class LiveBroker implements BrokerContext {
   private final Map<String, Thread> threads = new ConcurrentHashMap<>();
   private final Map<Long, List<Consumer<GroupView>>> listeners = new ConcurrentHashMap<>();
   private final Map<Long, LeaderTable.Leader> leaders = new ConcurrentHashMap<>();
-  private final ScheduledExecutorService timers = Executors.newSingleThreadScheduledExecutor();
-  private final ExecutorService readPool = Executors.newFixedThreadPool(2);
+  private final ScheduledExecutorService timers =
+      Executors.newSingleThreadScheduledExecutor(threadFactory);
+  private final ExecutorService readPool = Executors.newFixedThreadPool(2, threadFactory);
   private final MeterRegistry meters = new SimpleMeterRegistry();
   private final Measurements measurements = Measurements.of(this::image);
   private final AtomicInteger readPoolUses = new AtomicInteger();
@@ -107,7 +122,7 @@ final class LiveBroker implements BrokerContext {
   private volatile OptionalLong frozenNanos = OptionalLong.empty();
 
   /**
-   * Starts one.
+   * Starts one, whose threads report to the calling thread's {@link Defects}.
    *
    * @param groups coordinators of consumer groups, null if there are none
    */
@@ -132,10 +147,11 @@ final class LiveBroker implements BrokerContext {
                 StatePieces.NEVER,
                 new RaftNodeServices.Callbacks(
                     name -> () -> LockSupport.unpark(threads.get(name)),
-                    (agent, cause) -> cause.printStackTrace(),
+                    (agent, cause) -> cluster.defects().addFatal(brokerId, cause),
                     (from, news) -> news.forEach(this::heard))));
     for (RaftAgent agent : node.agents()) {
       Thread thread = new Thread(() -> run(agent), agent.name() + "-" + brokerId);
+      thread.setUncaughtExceptionHandler(defects);
       threads.put(agent.name(), thread);
     }
     threads.values().forEach(Thread::start);
@@ -173,7 +189,7 @@ final class LiveBroker implements BrokerContext {
                 new Endpoint("127.0.0.1", 0),
                 services.definitions(this::consume, compaction),
                 InsecureServerCredentials.create(),
-                LOOPS);
+                loops);
   }
 
   @Override
@@ -272,6 +288,7 @@ final class LiveBroker implements BrokerContext {
 
   /** Ends at once, as a killed process does. */
   void kill() {
+    defects.beginStop();
     server.shutdownNow();
     running = false;
     threads.values().forEach(LockSupport::unpark);
@@ -286,6 +303,7 @@ final class LiveBroker implements BrokerContext {
     if (consuming != null) {
       consuming.close();
     }
+    loops.close();
     timers.shutdownNow();
     readPool.shutdownNow();
     Uninterruptibles.awaitTerminationUninterruptibly(readPool);
@@ -312,7 +330,13 @@ final class LiveBroker implements BrokerContext {
   }
 
   private ManagedChannel channelTo(int other) {
-    return new ChecksumChannel(cluster.channelTo(other), () -> {});
+    Executor answers = task -> ANSWERS.execute(() -> defects.run(task));
+    return new ForwardingChannel(new ChecksumChannel(cluster.channelTo(other), () -> {})) {
+      @Override
+      public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+        return channel.newCall(method, options.withExecutor(answers));
+      }
+    };
   }
 
   @Override

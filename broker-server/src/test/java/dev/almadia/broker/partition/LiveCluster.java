@@ -5,6 +5,7 @@ import static dev.almadia.broker.Waits.HANG_MS;
 import static dev.almadia.broker.Waits.await;
 
 import com.google.protobuf.FieldMask;
+import dev.almadia.broker.DefectCheck;
 import dev.almadia.broker.Tiers;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.core.Decision;
@@ -12,6 +13,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -30,7 +32,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Some {@link LiveBroker}s in one process. */
+/** Some {@link LiveBroker}s in one process. Closing fails if one of them had a defect. */
 public final class LiveCluster implements AutoCloseable {
   /** A broker's limits, but a call waits for a leader as long as it takes. */
   public static final DataLimits LIMITS =
@@ -42,6 +44,7 @@ public final class LiveCluster implements AutoCloseable {
 
   private final Map<Integer, LiveBroker> brokers = new ConcurrentHashMap<>();
   private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
+  private final DefectCheck defects = new DefectCheck();
   private final Path directory;
   private final DataLimits limits;
   private ShardLimits shardLimits = ShardLimits.defaults();
@@ -77,7 +80,7 @@ public final class LiveCluster implements AutoCloseable {
               .build());
     }
     for (int id = 1; id <= size; id++) {
-      LiveBroker broker = new LiveBroker(this, id, directory.resolve("b" + id), limits, groups);
+      LiveBroker broker = start(id);
       brokers.put(id, broker);
       channels.put(id, LiveBroker.channel(broker.port()));
     }
@@ -91,6 +94,15 @@ public final class LiveCluster implements AutoCloseable {
         });
   }
 
+  private LiveBroker start(int id) throws Exception {
+    Defects own = new Defects((where, cause) -> defects.addFatal(id, cause));
+    defects.watch(id, own);
+    Defects.Scope scope = own.attach();
+    try (scope) {
+      return new LiveBroker(this, id, directory.resolve("b" + id), limits, groups);
+    }
+  }
+
   /** Metadata, the same for all. */
   public MetadataImage image() {
     return image;
@@ -99,6 +111,10 @@ public final class LiveCluster implements AutoCloseable {
   /** Way to a broker. */
   public ManagedChannel channelTo(int id) {
     return channels.get(id);
+  }
+
+  DefectCheck defects() {
+    return defects;
   }
 
   boolean isUp(int id) {
@@ -239,7 +255,7 @@ public final class LiveCluster implements AutoCloseable {
 
   /** Starts a killed one again on its disk. */
   void restart(int id) throws Exception {
-    LiveBroker broker = new LiveBroker(this, id, directory.resolve("b" + id), limits, groups);
+    LiveBroker broker = start(id);
     brokers.put(id, broker);
     ManagedChannel before = channels.put(id, LiveBroker.channel(broker.port()));
     before.shutdownNow();
@@ -278,5 +294,6 @@ public final class LiveCluster implements AutoCloseable {
     channels.values().forEach(ManagedChannel::shutdownNow);
     brokers.values().forEach(LiveBroker::kill);
     brokers.clear();
+    defects.finish();
   }
 }

@@ -226,7 +226,7 @@ class BrokerStartTest {
       settings.put("data", folder.resolve("empty").toString());
       settings.put("internal-listen", "127.0.0.1:0");
 
-      Broker stranger = Broker.start(ConfigLoader.load(null, settings), (broker, cause) -> {});
+      Broker stranger = cluster.startOutsider(settings);
       try {
         // Its broker id belongs to one that is alive, so it can neither vote nor serve.
         await()
@@ -253,7 +253,7 @@ class BrokerStartTest {
       Map<String, String> settings = other.settings(1);
       settings.put("internal-listen", "127.0.0.1:" + mine.internalPort(1));
       settings.put("initial-brokers", mine.settings(1).get("initial-brokers"));
-      Broker foreign = Broker.start(ConfigLoader.load(null, settings), (broker, cause) -> {});
+      Broker foreign = other.startOutsider(settings);
       try {
         mine.createTopic("t", 1);
         assertThat(mine.running()).containsExactly(2, 3);

@@ -6,6 +6,7 @@ import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import dev.almadia.broker.DefectCheck;
 import dev.almadia.broker.Tiers;
 import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
@@ -34,7 +35,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** Brokers in this process, on loopback, each with its own directory. */
+/**
+ * Brokers in this process, on loopback, each with its own directory. Closing fails if one of them
+ * had an incident or a fatal error.
+ */
 public final class TestCluster implements AutoCloseable {
   /** A real broker has 64, and RocksDB takes time to create each. */
   private static final int LOG_FAMILIES = 4;
@@ -46,10 +50,10 @@ public final class TestCluster implements AutoCloseable {
   private final Map<String, String> more = new TreeMap<>();
   private final Map<Integer, Map<String, String>> moreOfOne = new TreeMap<>();
   private final List<ManagedChannel> allChannels = new CopyOnWriteArrayList<>();
+  private final DefectCheck defects = new DefectCheck();
   private TestCertificates certificates;
   private int logFamilies = LOG_FAMILIES;
   private boolean isForSmokeTest;
-  final List<Throwable> fatal = new ArrayList<>();
 
   public TestCluster(Path folder, int count) throws IOException {
     this.folder = folder;
@@ -161,19 +165,23 @@ public final class TestCluster implements AutoCloseable {
 
   private Broker start(int id, Map<String, String> settings)
       throws ConfigException, StartupException {
+    Broker broker = startOutsider(settings);
+    brokers.put(id, broker);
+    return broker;
+  }
+
+  /** Starts a broker that is checked for defects, but is no member here. The caller ends it. */
+  public Broker startOutsider(Map<String, String> settings)
+      throws ConfigException, StartupException {
     if (!isForSmokeTest) {
       Tiers.requireIntegration();
     }
     Broker broker =
         Broker.start(
             ConfigLoader.load(null, settings),
-            (failed, cause) -> {
-              synchronized (fatal) {
-                fatal.add(cause);
-              }
-            },
+            (failed, cause) -> defects.addFatal(failed.config().brokerId(), cause),
             logFamilies);
-    brokers.put(id, broker);
+    defects.watch(broker.config().brokerId(), BrokerDefects.of(broker));
     return broker;
   }
 
@@ -278,6 +286,11 @@ public final class TestCluster implements AutoCloseable {
     return with("stop-ms", String.valueOf(HANG_MS));
   }
 
+  /** Names the place of an incident that the test provokes. Closing fails if there was none. */
+  public void expectIncident(String where) {
+    defects.expectIncident(where);
+  }
+
   public Broker broker(int id) {
     return brokers.get(id);
   }
@@ -337,8 +350,6 @@ public final class TestCluster implements AutoCloseable {
   public void close() {
     allChannels.forEach(ManagedChannel::shutdownNow);
     brokers.values().forEach(Broker::kill);
-    synchronized (fatal) {
-      assertThat(fatal).isEmpty();
-    }
+    defects.finish();
   }
 }

@@ -5,6 +5,7 @@ import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.server.Broker;
+import dev.almadia.broker.server.FatalHandler;
 import dev.almadia.cli.certs.CertificateAuthority;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ExitCode;
@@ -91,6 +92,11 @@ public final class DemoCluster {
 
   /** Starts a broker, or starts it again after a kill. */
   public void start(int id) {
+    start(id, (failed, cause) -> fatal.compareAndSet(null, cause));
+  }
+
+  /** Starts a broker whose fatal error goes to the given handler, and not to {@link #fatal}. */
+  public Broker start(int id, FatalHandler onFatal) {
     Map<String, String> settings = new LinkedHashMap<>();
     settings.put("broker-id", String.valueOf(id));
     settings.put("data", directory.resolve("broker-" + id).toString());
@@ -111,11 +117,9 @@ public final class DemoCluster {
     settings.put("block-cache-bytes", "16MiB");
     settings.putAll(overrides);
     try {
-      Broker broker =
-          Broker.start(
-              ConfigLoader.load(null, settings),
-              (failed, cause) -> fatal.compareAndSet(null, cause));
+      Broker broker = Broker.start(ConfigLoader.load(null, settings), onFatal);
       brokers.put(id, broker);
+      return broker;
     } catch (ConfigException | StartupException e) {
       throw new CliException(
           ExitCode.FAILED, "broker " + id + " failed to start: " + e.getMessage());

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.mirrors;
 
-import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.config.DevSettings;
 import dev.almadia.broker.server.Broker;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.Hang;
+import dev.almadia.cli.testing.RealBrokers;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ClientOptions;
 import java.nio.file.Path;
@@ -14,6 +14,7 @@ import java.util.Map;
 
 /** A cluster of one real broker with a Kafka port. */
 final class Site implements AutoCloseable {
+  private final RealBrokers brokers = new RealBrokers();
   private final Broker broker;
   final AlmadiaClient client;
   final String kafka;
@@ -25,7 +26,7 @@ final class Site implements AutoCloseable {
     settings.put("object-keep-ms", "10000");
     DevSettings.formCluster(List.of(settings));
     kafka = settings.get("kafka-listen");
-    broker = Broker.start(ConfigLoader.load(null, settings));
+    broker = brokers.start(settings);
     Hang.await().until(broker::isReady);
     client =
         AlmadiaClient.connect(
@@ -81,6 +82,6 @@ final class Site implements AutoCloseable {
   @Override
   public void close() {
     client.close();
-    broker.kill();
+    brokers.close();
   }
 }

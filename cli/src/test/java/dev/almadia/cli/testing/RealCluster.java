@@ -18,9 +18,10 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** Three real brokers for the tests of one class. */
+/** Three real brokers for the tests of one class, which fails if one of them had a defect. */
 public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
   private final Map<String, String> settings = new HashMap<>();
+  private final RealBrokers brokers = new RealBrokers();
   private Path folder;
   private DemoCluster cluster;
   private AlmadiaClient client;
@@ -52,7 +53,7 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
       cluster.secure();
     }
     client = AlmadiaClient.connect(options().build());
-    IntStream.rangeClosed(1, DemoCluster.BROKERS).forEach(cluster::start);
+    IntStream.rangeClosed(1, DemoCluster.BROKERS).forEach(id -> brokers.start(cluster, id));
     awaitHealthy();
   }
 
@@ -63,6 +64,7 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
     try (Stream<Path> files = Files.walk(folder)) {
       files.sorted(Comparator.reverseOrder()).forEach(path -> path.toFile().delete());
     }
+    brokers.close();
   }
 
   public void kill(int id) {
@@ -71,7 +73,7 @@ public final class RealCluster implements BeforeAllCallback, AfterAllCallback {
 
   /** Starts a killed broker, and waits until it has caught up. */
   public void restart(int id) {
-    cluster.start(id);
+    brokers.start(cluster, id);
     awaitHealthy();
   }
 

@@ -3,9 +3,9 @@ package dev.almadia.cli.topics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.server.Broker;
 import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.RealBrokers;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -32,28 +32,27 @@ class NoBackupTest {
     try (var free = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       internal = "127.0.0.1:" + free.getLocalPort();
     }
+    RealBrokers brokers = new RealBrokers();
     broker =
-        Broker.start(
-            ConfigLoader.load(
-                null,
-                Map.of(
-                    "broker-id",
-                    "1",
-                    "data",
-                    data.toString(),
-                    "listen",
-                    anyPort,
-                    "internal-listen",
-                    internal,
-                    "initial-brokers",
-                    "1=" + internal,
-                    "http-listen",
-                    anyPort,
-                    "kafka-listen",
-                    "off",
-                    "memtable-bytes",
-                    "4MiB")));
-    try {
+        brokers.start(
+            Map.of(
+                "broker-id",
+                "1",
+                "data",
+                data.toString(),
+                "listen",
+                anyPort,
+                "internal-listen",
+                internal,
+                "initial-brokers",
+                "1=" + internal,
+                "http-listen",
+                anyPort,
+                "kafka-listen",
+                "off",
+                "memtable-bytes",
+                "4MiB"));
+    try (brokers) {
       assertThat(run("cluster health --wait").succeeds().toString()).doesNotContain(WARNING);
       assertThat(run("topics create orders").succeeds().err()).doesNotContain(WARNING);
 
@@ -64,8 +63,6 @@ class NoBackupTest {
       assertThat(run("doctor").out())
           .contains("NO_BACKUP", WARNING)
           .containsPattern("versions.*all run");
-    } finally {
-      broker.kill();
     }
   }
 }
