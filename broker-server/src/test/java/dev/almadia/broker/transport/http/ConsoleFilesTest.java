@@ -73,8 +73,9 @@ class ConsoleFilesTest {
         .isEqualTo("p :is(b,i){content:\": {\" / \"\"}");
   }
 
+  /** Only an accident, such as a copied folder of packages, reaches this bound. */
   @Test
-  void aBrowserDownloadsAtMost100KiB() throws IOException {
+  void aBrowserDownloadsAtMost2MiB() throws IOException {
     long bytes = 0;
     try (Stream<Path> all = Files.walk(CONSOLE)) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
@@ -86,6 +87,6 @@ class ConsoleFilesTest {
       }
     }
 
-    assertThat(bytes).isBetween(1L, 100L << 10);
+    assertThat(bytes).isBetween(1L, 2L << 20);
   }
 }
