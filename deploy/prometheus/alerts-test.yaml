@@ -763,3 +763,57 @@ tests:
               explain: MIRROR_LAGGING
               runbook: docs/alerts.md#mirror_lagging
       - {alertname: AlmadiaMirrorLagging, eval_time: 12m}
+
+  - name: an incident is reported for ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'almadia_incidents_total{instance="1"}', values: 0x14 1x15}
+      - {series: 'up{instance="1"}', values: 1x30}
+      - {series: 'almadia_incidents_total{instance="2"}', values: _x15 0x15}
+    alert_rule_test:
+      - {alertname: AlmadiaInternal, eval_time: 14m}
+      - alertname: AlmadiaInternal
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1"}
+            exp_annotations:
+              summary: "1 has hit a bug; its log has the incident"
+              explain: INTERNAL
+              runbook: docs/alerts.md#internal
+      - {alertname: AlmadiaInternal, eval_time: 26m}
+
+  - name: an incident before the first scrape is reported
+    interval: 1m
+    input_series:
+      - {series: 'almadia_incidents_total{instance="1"}', values: _x15 1x15}
+      - {series: 'up{instance="1"}', values: _x15 1x15}
+      - {series: 'almadia_incidents_total{instance="2"}', values: _x15 0x15}
+    alert_rule_test:
+      - {alertname: AlmadiaInternal, eval_time: 14m}
+      - alertname: AlmadiaInternal
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1"}
+            exp_annotations:
+              summary: "1 has hit a bug; its log has the incident"
+              explain: INTERNAL
+              runbook: docs/alerts.md#internal
+      - {alertname: AlmadiaInternal, eval_time: 26m}
+
+  - name: an incident during a restart is reported, although the count is the same as before
+    interval: 1m
+    input_series:
+      - {series: 'almadia_incidents_total{instance="1"}', values: 1x13 stale 1x15}
+      - {series: 'up{instance="1"}', values: 1x13 0 1x15}
+      - {series: 'almadia_incidents_total{instance="2"}', values: _x15 0x15}
+    alert_rule_test:
+      - {alertname: AlmadiaInternal, eval_time: 13m}
+      - alertname: AlmadiaInternal
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1"}
+            exp_annotations:
+              summary: "1 has hit a bug; its log has the incident"
+              explain: INTERNAL
+              runbook: docs/alerts.md#internal
+      - {alertname: AlmadiaInternal, eval_time: 26m}

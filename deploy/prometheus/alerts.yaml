@@ -369,3 +369,17 @@ groups:
           summary: "Mirror {{ $labels.mirror }} is over 5 minutes behind in {{ $labels.topic }}"
           explain: MIRROR_LAGGING
           runbook: docs/alerts.md#mirror_lagging
+
+      # increase() misses what a broker counted before its first scrape. So the whole count is news, unless Prometheus has
+      # watched the broker for the whole window.
+      - alert: AlmadiaInternal
+        expr: |
+          increase(almadia_incidents_total[10m]) > 0
+          or almadia_incidents_total > 0 unless (
+            almadia_incidents_total offset 10m unless on (job, namespace, instance) min_over_time(up[10m]) == 0
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has hit a bug; its log has the incident"
+          explain: INTERNAL
+          runbook: docs/alerts.md#internal

@@ -20,6 +20,7 @@ SHORTER = {
     r"for: \d+m": "for: 5s",
     r"\[5m\]": "[5s]",
     r"\[10m\]": "[1m]",
+    r"offset 10m": "offset 1m",
     r"\[6h\], 3 \* 86400": "[10s], 30",
     r"offset (5m|1h)": "offset 20s",  # Lag is measured every 15 s.
     r"(_seconds\)?) > 300": r"\1 > 15",

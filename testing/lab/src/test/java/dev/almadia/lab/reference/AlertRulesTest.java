@@ -26,6 +26,9 @@ class AlertRulesTest {
       TOP.resolve("broker-server/src/main/java/dev/almadia/broker/cluster");
   private static final int RECIPES_OF_0_3_0 = 29;
 
+  /** The alert on incidents has the code of the error that their callers get, and no finding. */
+  private static final String INCIDENT_CODE = "INTERNAL";
+
   record Alert(String name, String code, String runbook) {}
 
   static Stream<Alert> alerts() throws IOException {
@@ -41,7 +44,9 @@ class AlertRulesTest {
   @MethodSource("alerts")
   void theCodeIsAFindingWithAnExplanation(Alert alert) throws IOException {
     assertThat(alert.name()).isEqualToIgnoringCase("Almadia" + alert.code().replace("_", ""));
-    assertThat(findingCodes()).contains(alert.code());
+    if (!alert.code().equals(INCIDENT_CODE)) {
+      assertThat(findingCodes()).contains(alert.code());
+    }
     assertThat(Explanations.all().keySet()).contains(alert.code());
   }
 
