@@ -388,14 +388,11 @@ def try_jobs(cluster: Cluster, clients: list[str], scenarios: list[str]) -> list
 
 
 def check_jobs(folder: pathlib.Path, clients: list[str], scenarios: list[str]) -> None:
-    cluster = Cluster(folder, count=1)
-    try:
+    with Cluster(folder, count=1) as cluster:
         cluster.start()
         cluster.wait_ready()
         failures = try_jobs(cluster, clients, scenarios)
-    finally:
-        cluster.stop()
-    demand(not failures, "\n".join(failures))
+        demand(not failures, "\n".join(failures))
 
 
 def main() -> None:

@@ -214,16 +214,14 @@ def main() -> None:
     use_quick_compiler()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     with tempfile.TemporaryDirectory(prefix="almadia-conformance-") as folder:
-        cluster = Cluster(folder)
         try:
-            check_jobs(pathlib.Path(folder, "jobs"), args.clients.split(","), SCENARIOS)
-            cluster.start()
-            cluster.wait_healthy()
-            try_clients(cluster, args.clients.split(","), args.kills)
+            with Cluster(folder) as cluster:
+                check_jobs(pathlib.Path(folder, "jobs"), args.clients.split(","), SCENARIOS)
+                cluster.start()
+                cluster.wait_healthy()
+                try_clients(cluster, args.clients.split(","), args.kills)
         except Failed as failed:
             sys.exit(f"conformance: {failed}")
-        finally:
-            cluster.stop()
 
 
 if __name__ == "__main__":

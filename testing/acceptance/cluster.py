@@ -12,9 +12,12 @@ import random
 import signal
 import socket
 import subprocess
+import sys
 import time
 import urllib.request
 from typing import Callable, TypeVar
+
+from incidents import RELEASE_BEGINS, RELEASE_ENDS, incidents_below
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 ALMADIA = os.environ.get("ALMADIA", str(TOP / "almadia"))
@@ -94,8 +97,11 @@ class Cluster:
         self.helpers = []
         # What helpers make outside the directory.
         self.stray_files = []
-        # Brokers that run another build than ALMADIA.
+        # Brokers that run another build than ALMADIA. They count as earlier releases, whose incidents fail nothing.
         self.commands = {}
+        self.last_ran_release = {}
+        # The incidents that the scenario provokes, each as the words after "incident ID in".
+        self.provoked_incidents = set()
         # Brokers that have an environment of their own.
         self.environments = {}
         # Ports of relays through which brokers reach each other, if there are any.
@@ -119,7 +125,11 @@ class Cluster:
 
     def start(self, *brokers):
         for b in brokers or self.ids:
-            log = open(self.directory / f"broker-{b}.log", "ab")
+            log = open(self.directory / f"broker-{b}.log", "ab", buffering=0)
+            is_release = self.commands.get(b, ALMADIA) != ALMADIA
+            if is_release != self.last_ran_release.get(b, False):
+                log.write((RELEASE_BEGINS if is_release else RELEASE_ENDS).encode())
+            self.last_ran_release[b] = is_release
             self.processes[b] = subprocess.Popen(
                 [self.commands.get(b, ALMADIA), "server", "--broker-id", str(b), "--data", str(self.directory / f"data-{b}"),
                  "--listen", self.endpoint(b), "--internal-listen", f"127.0.0.1:{self.internal[b]}",
@@ -183,6 +193,20 @@ class Cluster:
             except subprocess.TimeoutExpired:
                 process.kill()
                 process.wait()
+
+    def incidents(self) -> list[str]:
+        """Of all brokers that logged below this directory, whoever started them."""
+        return incidents_below(self.directory, self.provoked_incidents)
+
+    def __enter__(self) -> "Cluster":
+        return self
+
+    def __exit__(self, kind: object, problem: BaseException | None, trace: object) -> None:
+        """Stops the brokers, and fails on an incident. Beside another failure it prints the incident, which may be the cause."""
+        self.stop()
+        if found := "\n".join(self.incidents()):
+            demand(problem is not None, found)
+            print(found, file=sys.stderr, flush=True)
 
     def cli(self, *args, server=None, check=True, timeout=120, **options):
         reads_logs = args[:2] == ("partitions", "verify")

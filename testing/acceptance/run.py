@@ -396,9 +396,10 @@ def main():
     failed = False
     for name in SCENARIOS if args.scenario == "all" else [args.scenario]:
         directory = tempfile.mkdtemp(prefix=f"almadia-{name}-")
-        cluster = Cluster(directory)
         try:
-            print(f"{name}: ok: {SCENARIOS[name](cluster, args)}", flush=True)
+            with Cluster(directory) as cluster:
+                result = SCENARIOS[name](cluster, args)
+            print(f"{name}: ok: {result}", flush=True)
         except (Failed, subprocess.SubprocessError, OSError, KeyError, ValueError) as problem:
             failed = True
             args.keep = True
@@ -406,7 +407,6 @@ def main():
                 traceback.print_exc()
             print(f"{name}: FAILED: {problem}\n  logs: {directory}", flush=True)
         finally:
-            cluster.stop()
             if not args.keep:
                 subprocess.run(["rm", "-rf", directory], check=False)
     sys.exit(1 if failed else 0)

@@ -122,7 +122,7 @@ def object_stores(cluster: Cluster, args: argparse.Namespace) -> str:
     demand("RunningBroker" in loaded and " software.amazon." not in loaded, "a broker without an object store loads the SDK")
     cluster.environment = None
     for log in cluster.directory.glob("broker-*.log"):
-        log.unlink()
+        log.rename(log.with_name(f"without-store-{log.name}"))
     seaweed, minio = Store(cluster), Store(cluster, "minio")
     for store in seaweed, minio:
         subprocess.run(["mvn", "-q", "-Dfast", "-pl", "storage", "-am", "test", "-Dtest=ObjectStoreContractTest",
