@@ -17,6 +17,7 @@ import java.util.Map;
  * @param startedAt RFC 3339
  * @param seconds how long it took
  * @param brokers that formed the cluster
+ * @param processors that each broker was told it has; 0 if it saw those of the machine
  * @param episodes in order
  * @param leftOut planned faults that this machine does not support, with the reason
  * @param samples of the brokers' processes
@@ -31,6 +32,7 @@ public record ChaosReport(
     String startedAt,
     double seconds,
     int brokers,
+    int processors,
     List<Episode> episodes,
     Map<String, String> leftOut,
     List<ProcessSample> samples,
@@ -94,8 +96,19 @@ public record ChaosReport(
   /** A copy that names the directory with the kept files. */
   public ChaosReport withKept(String place) {
     return new ChaosReport(
-        plan, seed, command, version, startedAt, seconds, brokers, episodes, leftOut, samples,
-        growth, place);
+        plan,
+        seed,
+        command,
+        version,
+        startedAt,
+        seconds,
+        brokers,
+        processors,
+        episodes,
+        leftOut,
+        samples,
+        growth,
+        place);
   }
 
   public boolean isBroken() {

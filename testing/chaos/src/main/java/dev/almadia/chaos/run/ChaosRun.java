@@ -31,6 +31,7 @@ public final class ChaosRun {
    * @param directory for histories of what went wrong
    * @param command that repeats it, for people
    * @param version of the brokers
+   * @param processors that each broker is told it has; 0 if it sees those of the machine
    * @param keepsGoing whether to continue after a violation
    */
   public record Order(
@@ -41,6 +42,7 @@ public final class ChaosRun {
       Path directory,
       String command,
       String version,
+      int processors,
       boolean keepsGoing) {
     /** The settings that the plan's workloads need on all brokers, each as {@code name=value}. */
     public List<String> brokerSettings() {
@@ -121,6 +123,7 @@ public final class ChaosRun {
               order.plan(),
               order.chosen(),
               order.directory(),
+              new LoggedIncidents(),
               this::seconds,
               this::say);
       double begun = seconds();
@@ -147,6 +150,7 @@ public final class ChaosRun {
         startedAt.truncatedTo(ChronoUnit.SECONDS).toString(),
         seconds(),
         site.brokers().size(),
+        order.processors(),
         episodes,
         leftOut,
         samples,

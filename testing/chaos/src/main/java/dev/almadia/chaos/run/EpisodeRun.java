@@ -65,6 +65,7 @@ final class EpisodeRun {
    * @param client of the whole cluster
    * @param workloads beside the steady load
    * @param directory receives the histories of failed workloads
+   * @param incidents remembers how far earlier episodes have read the logs
    * @param seconds since the run began
    * @param progress receives progress lines
    */
@@ -74,6 +75,7 @@ final class EpisodeRun {
       ChaosPlan plan,
       List<WorkloadKind> workloads,
       Path directory,
+      LoggedIncidents incidents,
       DoubleSupplier seconds,
       Consumer<String> progress) {}
 
@@ -140,6 +142,7 @@ final class EpisodeRun {
     } finally {
       workloads.values().forEach(Workload::close);
     }
+    checkLogs();
     if (!broken.isEmpty()) {
       verdicts.add(new ChaosReport.Verdict("cluster", Map.of(), broken));
     }
@@ -153,6 +156,16 @@ final class EpisodeRun {
         verdicts,
         steady.meter().seconds(),
         List.copyOf(problems));
+  }
+
+  private void checkLogs() {
+    try {
+      for (String incident : stage.incidents().newIn(stage.site().brokerLogs())) {
+        broken.add("no broker breaks: " + incident);
+      }
+    } catch (IOException e) {
+      problems.add("cannot read a broker's log: " + e);
+    }
   }
 
   /** Takes a step of all workloads. No fault is active, so it must succeed. */

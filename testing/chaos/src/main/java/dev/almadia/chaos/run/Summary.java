@@ -29,13 +29,16 @@ public final class Summary {
     long cases = report.episodes().stream().mapToLong(episode -> episode.cases().size()).sum();
     return String.format(
         Locale.ROOT,
-        "%s: %s, %s, %,d operations in %.0f s; full service after %.1f s at most",
+        "%s: %s, %s, %,d operations in %.0f s; full service after %.1f s at most%s",
         report.isBroken() ? "BROKEN" : "all promises kept",
         counted(report.episodes().size(), "episode"),
         counted(cases, "case"),
         report.operations(),
         report.seconds(),
-        report.slowestRecovery());
+        report.slowestRecovery(),
+        report.processors() == 0
+            ? ""
+            : "; brokers ran as on " + counted(report.processors(), "processor"));
   }
 
   static String counted(long number, String thing) {

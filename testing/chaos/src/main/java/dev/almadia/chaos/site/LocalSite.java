@@ -200,6 +200,14 @@ final class LocalSite implements Site {
   }
 
   @Override
+  public synchronized List<Path> brokerLogs() {
+    return Stream.concat(
+            brokers().stream().map(this::log),
+            Stream.ofNullable(sourceCluster).map(SourceCluster::log))
+        .toList();
+  }
+
+  @Override
   public Network network() {
     return network;
   }

@@ -63,6 +63,9 @@ public interface Site extends AutoCloseable {
   /** Returns the file with a broker's standard output and error, over all of its starts. */
   Path log(int broker);
 
+  /** The logs of all brokers, with the source cluster's. A broker's first start creates its log. */
+  List<Path> brokerLogs();
+
   /** The network between all brokers and clients. */
   Network network();
 

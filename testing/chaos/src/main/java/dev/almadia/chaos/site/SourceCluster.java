@@ -53,6 +53,10 @@ public final class SourceCluster {
     return Health.isReady(network.httpAddress(BROKER));
   }
 
+  Path log() {
+    return process.log();
+  }
+
   /** SIGKILL; returns when the process is gone. */
   public void kill() {
     process.kill();

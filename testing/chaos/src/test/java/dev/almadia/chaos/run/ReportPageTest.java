@@ -36,11 +36,19 @@ class ReportPageTest {
         "2026-01-01T00:00:00Z",
         72,
         3,
+        16,
         List.of(episode),
         Map.of("loss", "needs a network of its own"),
         List.of(),
         List.of(),
         "");
+  }
+
+  @Test
+  void theReportNamesTheProcessorsOfItsBrokers() {
+    ChaosReport report = report(List.of()).withKept("kept");
+    assertThat(ReportPage.of(report)).contains("brokers ran as on 16 processors");
+    assertThat(report.toJson()).contains("\"processors\": 16");
   }
 
   @Test

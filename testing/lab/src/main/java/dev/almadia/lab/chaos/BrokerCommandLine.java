@@ -8,17 +8,21 @@ import java.util.List;
 
 /** Builds the command line that starts a broker process with this process's Java and class path. */
 final class BrokerCommandLine {
-  /** Several share a machine, so each has little, and one thread that clears up. */
-  private static final List<String> MEMORY =
-      List.of("-Xms128m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:NewRatio=1");
+  /** Several share a machine, so each has little. */
+  private static final List<String> MEMORY = List.of("-Xms128m", "-Xmx512m", "-XX:NewRatio=1");
 
-  /** Up to here the thorough compiler takes more than it gives; see bin/almadia. */
+  /** Up to here the C2 compiler and the parallel collector do not pay; see bin/almadia. */
   private static final int PROCESSORS_FEW = 2;
 
   private BrokerCommandLine() {}
 
-  /** The command; flags of {@code almadia server} may follow. */
-  static List<String> get() {
+  /**
+   * The command; flags of {@code almadia server} may follow.
+   *
+   * @param processors the broker gets the threads and the collector of so many; with 0, the threads
+   *     of this machine and the serial collector
+   */
+  static List<String> get(int processors) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
@@ -27,6 +31,11 @@ final class BrokerCommandLine {
             "--enable-native-access=ALL-UNNAMED",
             "-XX:+ExitOnOutOfMemoryError"));
     command.addAll(MEMORY);
+    command.add(processors > PROCESSORS_FEW ? "-XX:+UseParallelGC" : "-XX:+UseSerialGC");
+    if (processors > 0) {
+      command.add("-XX:ActiveProcessorCount=" + processors);
+    }
+    // The compiler needs real processors, whatever the broker is told.
     if (Runtime.getRuntime().availableProcessors() <= PROCESSORS_FEW) {
       command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m"));
     }

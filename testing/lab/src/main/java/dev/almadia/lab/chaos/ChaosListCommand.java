@@ -73,7 +73,7 @@ final class ChaosListCommand extends ConsoleCommand {
   private static JsonArray faults(Table table) throws IOException {
     JsonArray faults = new JsonArray();
     Path directory = Files.createTempDirectory("almadia-chaos-");
-    List<String> command = BrokerCommandLine.get();
+    List<String> command = BrokerCommandLine.get(0);
     SiteSpec spec =
         new SiteSpec(
             BROKERS, directory, command, Map.of(), false, null, /* hasObjectStore= */ true);

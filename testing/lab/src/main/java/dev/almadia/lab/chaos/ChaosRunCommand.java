@@ -59,6 +59,9 @@ import picocli.CommandLine.Parameters;
     optionListHeading = "%nOptions:%n")
 @SuppressWarnings("unused") // Filled in by picocli.
 final class ChaosRunCommand extends ConsoleCommand {
+  /** So many give a broker 64 shards, the most that its setting allows. */
+  private static final int PROCESSORS_MAX = 128;
+
   @Parameters(
       arity = "0..1",
       paramLabel = "PLAN",
@@ -106,6 +109,14 @@ final class ChaosRunCommand extends ConsoleCommand {
   @Option(names = "--secure", description = "Run with certificates and enforced security")
   private boolean secure;
 
+  @Option(
+      names = "--processors",
+      paramLabel = "N",
+      description =
+          "Run brokers with the threads and the collector of N processors"
+              + " (default 0: this machine's threads, and the serial collector)")
+  private int processors;
+
   @Option(names = "--keep", description = "Keep logs and data even if the run passes")
   private boolean keep;
 
@@ -126,6 +137,9 @@ final class ChaosRunCommand extends ConsoleCommand {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (processors < 0 || processors > PROCESSORS_MAX) {
+      throw CliException.usage("processors must be from 0 to " + PROCESSORS_MAX);
+    }
     ChaosPlan plan = plan();
     long drawn = seed == null ? ThreadLocalRandom.current().nextLong(1L << 31) : seed;
     Path place = place();
@@ -163,8 +177,9 @@ final class ChaosRunCommand extends ConsoleCommand {
             place,
             again(plan, drawn),
             VersionCommand.version(),
+            processors,
             keepGoing);
-    List<String> command = new ArrayList<>(BrokerCommandLine.get());
+    List<String> command = new ArrayList<>(BrokerCommandLine.get(processors));
     order.brokerSettings().forEach(setting -> command.addAll(List.of("--set", setting)));
     SiteSpec spec =
         new SiteSpec(
@@ -269,6 +284,9 @@ final class ChaosRunCommand extends ConsoleCommand {
     }
     if (!workloads.isEmpty()) {
       command.append(" --workloads ").append(String.join(",", workloads));
+    }
+    if (processors > 0) {
+      command.append(" --processors ").append(processors);
     }
     return command.append(secure ? " --secure" : "").toString();
   }
