@@ -8,10 +8,11 @@ A client with transactions first writes as many records with the value `aborted`
 
 import argparse
 import os
+import pathlib
 import shutil
 import subprocess
 
-from cluster import TOP, demand
+from cluster import demand
 from kafka_cluster import KafkaCluster, demand_same, read_topic, run_kcat, wait_for
 from kafka_jars import CACHE
 from kafka_libraries import PROGRAMS
@@ -19,7 +20,7 @@ from kafka_librdkafka import APT_SOURCE
 from languages import install_js_tools, run, tool
 
 SOURCES = PROGRAMS / "failover"
-INSTALLED = TOP / "target/programs/bin"
+INSTALLED = pathlib.Path.home() / ".cache/almadia/programs/bin"
 PLATFORMATIC_VERSION = "2.12.1"
 # Debian 12's own packages of these libraries date from 2019.
 GO_LIBRARIES = {"sarama": ("golang-github-ibm-sarama-dev", "1.50.1"), "kafka-go": ("golang-github-segmentio-kafka-go-dev", "0.4.51")}

@@ -12,12 +12,12 @@ import threading
 import time
 import urllib.parse
 
-from cluster import TOP, Cluster, demand, free_ports, wait_until
+from cluster import Cluster, demand, free_ports, wait_until
 
 BUCKET = "streams"
 KEY = "almadia-test"
 SECRET = "a-secret-that-no-log-may-have"
-PATH = f"{os.environ['PATH']}:{TOP}/target/programs/bin"
+PATH = f"{os.environ['PATH']}:{pathlib.Path.home()}/.cache/almadia/programs/bin"
 
 
 class Store:
