@@ -49,7 +49,7 @@ record Subscription(SortedSet<String> topics, String glob, String regex, List<St
       return read;
     }
     Predicate<String> matches =
-        regex.isEmpty() ? name -> NamePattern.matches(glob, name) : Regexes.compile(regex).value();
+        regex.isEmpty() ? name -> NamePattern.matches(glob, name) : Regexes.ofStored(regex);
     for (TopicImage topic : all.values()) {
       if (!isInternal(topic.name())
           && (topics.contains(topic.name()) || matches.test(topic.name()))

@@ -30,7 +30,7 @@ public final class Regexes {
               ? Pattern.compile(regex)
               : null;
       return pattern != null && pattern.programSize() <= INSTRUCTIONS_MAX
-          ? Decision.accept(pattern::matches)
+          ? Decision.accept(testOf(pattern))
           : Decision.refuse(
               Errors.invalid(
                   "regex",
@@ -43,7 +43,33 @@ public final class Regexes {
     } catch (PatternSyntaxException e) {
       return Decision.refuse(
           Errors.invalid("regex", regex, "must have the syntax of RE2: " + e.getDescription()));
+    } catch (StackOverflowError e) {
+      return Decision.refuse(
+          Errors.invalid("regex", regex, "has too many nested or optional parts"));
     }
+  }
+
+  /**
+   * RE2/J recurses over the parts that match no character, so {@code (()()){1000}} can exhaust the
+   * stack. That would halt the broker on a shard. A first match shows most such patterns; with the
+   * others, the name does not match.
+   */
+  private static Predicate<String> testOf(Pattern pattern) {
+    boolean unused = pattern.matches("");
+    return name -> {
+      try {
+        return pattern.matches(name);
+      } catch (StackOverflowError e) {
+        // RE2/J holds no lock here, and does not use the interrupted matcher again.
+        return false;
+      }
+    };
+  }
+
+  /** The test for a regex that was accepted earlier. It matches nothing if it is refused now. */
+  public static Predicate<String> ofStored(String regex) {
+    Decision<Predicate<String>> compiled = compile(regex);
+    return compiled.isRefused() ? name -> false : compiled.value();
   }
 
   /** An upper bound of the size with all repeats written out. */

@@ -3,6 +3,8 @@ package dev.almadia.broker.coordinator.core.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,5 +23,23 @@ class RegexesTest {
   @ValueSource(strings = {"(", "(a)\\1", "((a{1000}){1000}){1000}", "(a{200}){200}"})
   void whatIsNoRe2OrUnrollsTooFarIsRefused(String regex) {
     assertThat(Regexes.compile(regex).isRefused()).isTrue();
+  }
+
+  @Test
+  void aRegexThatExhaustsTheStackIsRefused() {
+    assertThat(onSmallStack(() -> Regexes.compile("(?:^^^^^^^^^){1000}").isRefused())).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"(()()){1000}", "o(()()){1000}"})
+  void aStoredRegexThatExhaustsTheStackDoesNotMatch(String regex) {
+    assertThat(onSmallStack(() -> Regexes.ofStored(regex).test("orders"))).isFalse();
+  }
+
+  /** Compiled code has smaller frames, and may get by with the usual stack. */
+  private static boolean onSmallStack(Supplier<Boolean> step) {
+    return CompletableFuture.supplyAsync(
+            step, task -> new Thread(null, task, "small-stack", 256 << 10).start())
+        .join();
   }
 }
