@@ -2,19 +2,17 @@
 package dev.almadia.broker.routing;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metrics.Defects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The bounded pool for work that blocks or takes long. Any thread. */
 public record ReadPool(int brokerId, Executor executor) {
-  private static final Logger LOG = LoggerFactory.getLogger(ReadPool.class);
-
   /** Starts a task, unless the pool is full. */
   public boolean maybeRun(Runnable task) {
     try {
@@ -31,9 +29,28 @@ public record ReadPool(int brokerId, Executor executor) {
    */
   public <T> CompletableFuture<T> supply(Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    return maybeRun(() -> complete(result, work))
-        ? result
-        : Async.refused(Errors.throttled("read pool", 0));
+    return maybeRun(() -> complete(result, work)) ? result : Async.refused(full());
+  }
+
+  /**
+   * As {@link #supply(Supplier)}, but it waits while the pool is full, as long as the budget lasts.
+   * The work runs at most once.
+   */
+  public <T> CompletableFuture<T> supply(Supplier<T> work, RetryBudget budget) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    submit(result, work, budget);
+    return result;
+  }
+
+  private <T> void submit(CompletableFuture<T> result, Supplier<T> work, RetryBudget budget) {
+    if (!maybeRun(() -> complete(result, work))
+        && !budget.maybeRetry(() -> submit(result, work, budget))) {
+      result.completeExceptionally(new BrokerException(full()));
+    }
+  }
+
+  private static BrokerError full() {
+    return Errors.throttled("read pool", 0);
   }
 
   /** A lane of this pool. Its tasks run one at a time, and wait in the lane's own queue. */
@@ -46,9 +63,13 @@ public record ReadPool(int brokerId, Executor executor) {
       result.complete(work.get());
     } catch (BrokerException e) {
       result.completeExceptionally(e);
-    } catch (RuntimeException e) {
-      LOG.error("a task of the read pool failed", e);
-      result.completeExceptionally(new BrokerException(Errors.internal(brokerId)));
+    } catch (Throwable e) {
+      // The caller sees only INTERNAL, so a store's exception must be logged too.
+      try {
+        Defects.current().reportUncaught("a task of the read pool", e);
+      } finally {
+        result.completeExceptionally(new BrokerException(Errors.internal(brokerId)));
+      }
     }
   }
 }

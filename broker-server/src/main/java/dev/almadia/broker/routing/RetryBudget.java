@@ -48,4 +48,13 @@ public final class RetryBudget {
     long left = TimeUnit.NANOSECONDS.toMillis(untilNanos - broker.nanoTime());
     return pause > left ? -1 : pause;
   }
+
+  /** Runs a step on the timer thread after the next pause, if there is time for one. */
+  boolean maybeRetry(Runnable step) {
+    long pauseMs = nextPauseMs();
+    if (pauseMs >= 0) {
+      Async.schedule(broker, step, pauseMs);
+    }
+    return pauseMs >= 0;
+  }
 }

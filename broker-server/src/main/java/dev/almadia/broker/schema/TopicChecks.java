@@ -3,7 +3,6 @@ package dev.almadia.broker.schema;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.produce.SchemaChecks;
 import dev.almadia.broker.routing.Async;
@@ -64,9 +63,7 @@ final class TopicChecks implements SchemaChecks {
     }
     RecordChecker checker = checkerOf(known, topic);
     CompletableFuture<Verdict> first =
-        isSmall && checker.isQuick()
-            ? CompletableFuture.completedFuture(records).thenApply(all -> pass(checker, all))
-            : onPool(checker, records, call);
+        isSmall && checker.isQuick() ? here(checker, records) : onPool(checker, records, call);
     return first
         .thenCompose(
             verdict ->
@@ -88,21 +85,14 @@ final class TopicChecks implements SchemaChecks {
   private CompletableFuture<Verdict> onPool(
       RecordChecker checker, Iterable<Record> records, CallContext call) {
     RetryBudget budget = RetryBudget.of(broker, call.deadline(), POOL_WAIT_MS);
-    CompletableFuture<Verdict> verdict = new CompletableFuture<>();
-    return verdict.completeAsync(
-        () -> pass(checker, records), task -> submit(task, verdict, budget));
+    return broker
+        .readPool()
+        .supply(() -> Async.decided(here(checker, records)).join().value(), budget);
   }
 
-  private void submit(Runnable task, CompletableFuture<?> result, RetryBudget budget) {
-    if (broker.readPool().maybeRun(task)) {
-      return;
-    }
-    long pauseMs = budget.nextPauseMs();
-    if (pauseMs < 0) {
-      result.completeExceptionally(new BrokerException(Errors.throttled("read pool", 0)));
-    } else {
-      Async.schedule(broker, () -> submit(task, result, budget), pauseMs);
-    }
+  /** Even an Error only fails the future, so that no record can halt the broker. */
+  private CompletableFuture<Verdict> here(RecordChecker checker, Iterable<Record> records) {
+    return CompletableFuture.completedFuture(records).thenApply(all -> pass(checker, all));
   }
 
   private Verdict pass(RecordChecker checker, Iterable<Record> records) {

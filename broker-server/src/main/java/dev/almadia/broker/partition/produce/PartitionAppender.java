@@ -42,7 +42,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -215,26 +214,13 @@ public final class PartitionAppender {
 
     /** Rebuilds the batch on the read pool, because that is slow, and starts the write again. */
     private CompletableFuture<AppendResult> rebuild(UnaryOperator<ProducedBatch> change) {
-      return onReadPool(() -> part.with(change.apply(part.batch())))
+      return broker
+          .readPool()
+          .supply(() -> part.with(change.apply(part.batch())), budget)
           .thenCompose(
               next -> {
                 part = next;
                 return start();
-              });
-    }
-
-    /** Waits while the pool is full, as long as the budget lasts. */
-    private <T> CompletableFuture<T> onReadPool(Supplier<T> work) {
-      return broker
-          .readPool()
-          .supply(work)
-          .exceptionallyCompose(
-              thrown -> {
-                long pauseMs =
-                    Retryable.isOverload(Async.errorOf(thrown)) ? budget.nextPauseMs() : -1;
-                return pauseMs < 0
-                    ? CompletableFuture.failedFuture(thrown)
-                    : Async.pause(broker, pauseMs).thenCompose(unused -> onReadPool(work));
               });
     }
 
