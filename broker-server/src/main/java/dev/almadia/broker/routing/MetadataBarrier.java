@@ -4,7 +4,6 @@ package dev.almadia.broker.routing;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.routing.SharedBarrier.Outcome;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
@@ -51,10 +50,18 @@ public final class MetadataBarrier {
   private static final GetReplicasRequest REPORT =
       GetReplicasRequest.newBuilder().addGroupIds(GROUP).build();
 
+  enum Outcome {
+    PASSED,
+    FAILED,
+    /** Too many callers wait for the next round. */
+    FULL
+  }
+
   private final BrokerContext broker;
   private final Router router;
   private final Forwarder forwarder;
-  private final SharedBarrier rounds = new SharedBarrier(this::startRound, WAITERS_MAX);
+  private final SharedBarrier<Outcome> rounds =
+      new SharedBarrier<>(this::startRound, WAITERS_MAX, Outcome.FULL, Outcome.FAILED);
 
   public MetadataBarrier(BrokerContext broker, Router router, Forwarder forwarder) {
     this.broker = broker;
@@ -80,10 +87,10 @@ public final class MetadataBarrier {
   }
 
   /** The round belongs to no call, so the end of the first caller does not cancel it. */
-  private CompletableFuture<Boolean> startRound() {
+  private CompletableFuture<Outcome> startRound() {
     Deadline until = broker.deadlineAfter(ROUND_MS);
     RetryBudget budget = RetryBudget.of(broker, until, ROUND_MS);
-    CompletableFuture<Boolean> passed =
+    CompletableFuture<Outcome> outcome =
         Async.decided(
                 LeaderCall.start(broker, Hop.PROXY, Context.ROOT, budget, new ReadIndex(until)))
             .thenCompose(
@@ -92,8 +99,9 @@ public final class MetadataBarrier {
                         ? CompletableFuture.completedFuture(false)
                         : awaitApplied(index.value(), until))
             // The callers must not go on in the shard's thread.
-            .thenApplyAsync(isApplied -> isApplied, Async.timer(broker));
-    return Async.within(broker, passed, ROUND_MS, false);
+            .thenApplyAsync(
+                isApplied -> isApplied ? Outcome.PASSED : Outcome.FAILED, Async.timer(broker));
+    return Async.within(broker, outcome, ROUND_MS, Outcome.FAILED);
   }
 
   private CompletableFuture<Boolean> awaitApplied(long index, Deadline until) {

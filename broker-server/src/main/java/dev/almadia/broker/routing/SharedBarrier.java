@@ -12,41 +12,44 @@ import java.util.function.Supplier;
  * <p>A caller gets the outcome of a round that began after it arrived. The running round is of no
  * use to it: that round may have read the leader's index before a change that the caller has seen
  * acknowledged. So at most one round runs, and all who arrive meanwhile share the next.
+ *
+ * @param <T> the outcome of a round
  */
-final class SharedBarrier {
-  enum Outcome {
-    PASSED,
-    FAILED,
-    /** Too many callers wait for the next round. */
-    FULL
-  }
-
-  private final Supplier<CompletableFuture<Boolean>> rounds;
+public final class SharedBarrier<T> {
+  private final Supplier<CompletableFuture<T>> rounds;
   private final int waitersMax;
+  private final T full;
+  private final T failed;
 
   // All under this object's lock.
-  private List<CompletableFuture<Outcome>> running = List.of();
-  private List<CompletableFuture<Outcome>> next = new ArrayList<>();
+  private List<CompletableFuture<T>> running = List.of();
+  private List<CompletableFuture<T>> next = new ArrayList<>();
 
   /**
    * Starts no round yet.
    *
-   * @param rounds starts a round, which tells in a bounded time whether it passed
+   * @param rounds starts a round, which ends in a bounded time, on a thread where the callers may
+   *     go on
    * @param waitersMax callers of one round
+   * @param full the outcome for a caller beyond them
+   * @param failed the outcome of a round that throws or fails
    */
-  SharedBarrier(Supplier<CompletableFuture<Boolean>> rounds, int waitersMax) {
+  public SharedBarrier(Supplier<CompletableFuture<T>> rounds, int waitersMax, T full, T failed) {
     this.rounds = rounds;
     this.waitersMax = waitersMax;
+    this.full = full;
+    this.failed = failed;
   }
 
   /**
    * Waits for a round. Callers get their outcomes in the order of arrival, and each its own future.
+   * A caller gives up its place by completing that.
    */
-  CompletableFuture<Outcome> await() {
-    CompletableFuture<Outcome> waiter = new CompletableFuture<>();
+  public CompletableFuture<T> await() {
+    CompletableFuture<T> waiter = new CompletableFuture<>();
     synchronized (this) {
-      if (next.size() == waitersMax) {
-        return CompletableFuture.completedFuture(Outcome.FULL);
+      if (next.size() == waitersMax && !next.removeIf(CompletableFuture::isDone)) {
+        return CompletableFuture.completedFuture(full);
       }
       next.add(waiter);
     }
@@ -65,12 +68,12 @@ final class SharedBarrier {
     // A round that throws must end too, or no other would ever start.
     Async.whenDone(
         CompletableFuture.completedFuture(rounds).thenCompose(Supplier::get),
-        passed -> end(passed ? Outcome.PASSED : Outcome.FAILED),
-        error -> end(Outcome.FAILED));
+        this::end,
+        error -> end(failed));
   }
 
-  private void end(Outcome outcome) {
-    List<CompletableFuture<Outcome>> served;
+  private void end(T outcome) {
+    List<CompletableFuture<T>> served;
     synchronized (this) {
       served = running;
       running = List.of();

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.SharedBarrier;
 import dev.almadia.broker.schema.core.CatchUp;
 import dev.almadia.broker.schema.core.LogState;
 import dev.almadia.broker.transport.core.Hop;
@@ -18,9 +19,8 @@ import dev.almadia.internal.v1.SchemaLogPosition;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Context;
 import io.grpc.Deadline;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +30,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Follows {@code .schemas} into memory. Any thread; nothing blocks.
  *
- * <p>A round reads from the known state to the end. One runs at a time, and the callers that arrive
- * meanwhile share the next, because the running one may have read the end before their change.
- * Between rounds, a long poll at the leader tells when the log has moved.
+ * <p>A round reads from the known state to the end. Callers share the rounds through a {@link
+ * SharedBarrier}. Between rounds, a long poll at the leader tells when the log has moved.
  */
 final class SchemaFollower {
   private static final Logger LOG = LoggerFactory.getLogger(SchemaFollower.class);
@@ -50,16 +49,15 @@ final class SchemaFollower {
 
   private final BrokerContext broker;
   private final SchemaPartition partition;
+  private final SharedBarrier<Decision<LogState>> rounds;
   private final AtomicBoolean isWatching = new AtomicBoolean();
 
   // Written under this object's lock, and read without it for each checked record.
   private volatile @Nullable LogState state;
   private volatile boolean isClosed;
 
-  // All under this object's lock.
+  // Both under this object's lock.
   private int seenMaxId;
-  private boolean isRunning;
-  private List<CompletableFuture<Decision<LogState>>> waiting = new ArrayList<>();
   private @Nullable Unreadable unreadable;
 
   /** A log that this version cannot read. */
@@ -68,6 +66,12 @@ final class SchemaFollower {
   SchemaFollower(BrokerContext broker, SchemaPartition partition) {
     this.broker = broker;
     this.partition = partition;
+    this.rounds =
+        new SharedBarrier<>(
+            this::startRound,
+            WAITERS_MAX,
+            Decision.refuse(Errors.throttled("queue of the schema registry", WAITERS_MAX)),
+            Decision.refuse(behind()));
   }
 
   /** Null while the log is read from its start, and if it cannot be read. */
@@ -96,20 +100,9 @@ final class SchemaFollower {
 
   /** As {@link SchemaLog#current}. */
   CompletableFuture<LogState> current(@Nullable Deadline deadline) {
-    CompletableFuture<Decision<LogState>> waiter = new CompletableFuture<>();
-    synchronized (this) {
-      if (waiting.size() == WAITERS_MAX) {
-        waiting.removeIf(CompletableFuture::isDone);
-      }
-      if (waiting.size() == WAITERS_MAX) {
-        return Async.refused(Errors.throttled("queue of the schema registry", WAITERS_MAX));
-      }
-      waiting.add(waiter);
-    }
-    startIfIdle();
     long leftMs = deadline == null ? 2 * WAIT_MS : deadline.timeRemaining(TimeUnit.MILLISECONDS);
     long waitMs = Math.min(WAIT_MS, Math.max(leftMs - MARGIN_MS, leftMs / 2));
-    return Async.within(broker, waiter, waitMs, Decision.refuse(behind()))
+    return Async.within(broker, rounds.await(), waitMs, Decision.refuse(behind()))
         .thenApply(Decision::value);
   }
 
@@ -127,30 +120,11 @@ final class SchemaFollower {
         .retryAfter(Errors.RETRY_AFTER_MS);
   }
 
-  private void startIfIdle() {
-    List<CompletableFuture<Decision<LogState>>> served;
-    synchronized (this) {
-      if (isRunning || waiting.isEmpty()) {
-        return;
-      }
-      isRunning = true;
-      served = waiting;
-      waiting = new ArrayList<>();
-    }
-    // The round belongs to no call. It may end on a shard's thread, where callers must not go on.
-    Async.whenDone(
-        Async.decided(Async.startOn(Async.timer(broker), this::round)),
-        (outcome, thrown) -> Async.schedule(broker, () -> end(served, outcome), 0));
-  }
-
-  private void end(
-      List<CompletableFuture<Decision<LogState>>> served, @Nullable Decision<LogState> outcome) {
-    synchronized (this) {
-      isRunning = false;
-    }
-    startIfIdle();
-    served.forEach(
-        waiter -> waiter.complete(outcome == null ? Decision.refuse(behind()) : outcome));
+  /** The round belongs to no call. It may end on a shard's thread, where callers must not go on. */
+  private CompletableFuture<Decision<LogState>> startRound() {
+    Executor timer = Async.timer(broker);
+    return Async.decided(Async.startOn(timer, this::round))
+        .thenApplyAsync(outcome -> outcome, timer);
   }
 
   private CompletableFuture<LogState> round() {

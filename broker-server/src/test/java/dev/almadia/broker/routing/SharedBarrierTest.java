@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
-import static dev.almadia.broker.routing.SharedBarrier.Outcome.FAILED;
-import static dev.almadia.broker.routing.SharedBarrier.Outcome.FULL;
-import static dev.almadia.broker.routing.SharedBarrier.Outcome.PASSED;
+import static dev.almadia.broker.routing.MetadataBarrier.Outcome.FAILED;
+import static dev.almadia.broker.routing.MetadataBarrier.Outcome.FULL;
+import static dev.almadia.broker.routing.MetadataBarrier.Outcome.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.routing.SharedBarrier.Outcome;
+import dev.almadia.broker.routing.MetadataBarrier.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -19,12 +19,13 @@ class SharedBarrierTest {
   private static final int WAITERS_MAX = 100;
 
   private final List<CompletableFuture<Boolean>> rounds = new ArrayList<>();
-  private final SharedBarrier barrier = new SharedBarrier(this::startRound, WAITERS_MAX);
+  private final SharedBarrier<Outcome> barrier =
+      new SharedBarrier<>(this::startRound, WAITERS_MAX, FULL, FAILED);
 
-  private CompletableFuture<Boolean> startRound() {
+  private CompletableFuture<Outcome> startRound() {
     assertThat(rounds).as("one round runs at a time").allMatch(CompletableFuture::isDone);
     rounds.add(new CompletableFuture<>());
-    return lastRound();
+    return lastRound().thenApply(passed -> passed ? PASSED : FAILED);
   }
 
   private CompletableFuture<Boolean> lastRound() {
@@ -71,11 +72,13 @@ class SharedBarrierTest {
   @Test
   void aRoundThatThrowsFailsAndTheNextOneStarts() {
     var throwing =
-        new SharedBarrier(
+        new SharedBarrier<>(
             () -> {
               throw new BrokerException(Retryable.metadataBehind());
             },
-            WAITERS_MAX);
+            WAITERS_MAX,
+            FULL,
+            FAILED);
     assertThat(throwing.await()).isCompletedWithValue(FAILED);
     assertThat(throwing.await()).isCompletedWithValue(FAILED);
   }
@@ -105,5 +108,16 @@ class SharedBarrierTest {
 
     assertThat(checks).allSatisfy(check -> assertThat(check).isCompleted());
     assertThat(served).isSorted();
+  }
+
+  @Test
+  void aCallerThatGivesUpFreesItsPlace() {
+    var unused = barrier.await();
+    var waiting = Stream.generate(barrier::await).limit(WAITERS_MAX).toList();
+
+    waiting.get(0).complete(FAILED);
+
+    assertThat(barrier.await()).isNotDone();
+    assertThat(barrier.await()).isCompletedWithValue(FULL);
   }
 }
