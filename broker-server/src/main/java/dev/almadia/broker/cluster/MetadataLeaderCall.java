@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
-import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.routing.UnaryLeaderCall;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import io.grpc.Deadline;
@@ -25,40 +23,15 @@ public record MetadataLeaderCall<Q, R>(
   /** Runs the steps if this broker leads, and otherwise forwards the request. */
   public CompletableFuture<R> start(
       CallContext call, Q request, Forwarder.Effect effect, Supplier<CompletableFuture<R>> steps) {
-    return LeaderCall.start(
-        parts.context(),
-        call.hop(),
-        call.context(),
-        RetryBudget.of(parts.context(), call.deadline(), ROUTE_MS),
-        new LeaderCall.Steps<>() {
-          @Override
-          public Route route() {
-            return parts.router().routeMetadata(call.hop());
-          }
-
-          @Override
-          public CompletableFuture<R> runLocally(Route.Local leader) {
-            return steps.get();
-          }
-
-          /** The leader's "not found" is a fact, because no broker knows more than it does. */
-          @Override
-          public boolean isRetryable(BrokerError error, boolean wasForwarded) {
-            return Retryable.is(error);
-          }
-
-          @Override
-          public CompletableFuture<R> forward(int brokerId) {
-            return parts
-                .forwarder()
-                .unary(
-                    Forwarder.Destination.of(brokerId).onBehalfOf(call.caller()),
-                    method,
-                    request,
-                    effect,
-                    deadlineOf(call));
-          }
-        });
+    return new UnaryLeaderCall<>(parts.context(), parts.forwarder(), method, request, effect)
+        .serving(call)
+        .forwardingFor(limitMs)
+        // The leader's "not found" is a fact, because no broker knows more than it does.
+        .retryingIf(Retryable::is)
+        .start(
+            RetryBudget.of(parts.context(), call.deadline(), ROUTE_MS),
+            () -> parts.router().routeMetadata(call.hop()),
+            leader -> steps.get());
   }
 
   public Deadline deadlineOf(CallContext call) {

@@ -16,7 +16,6 @@ import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -59,14 +58,15 @@ final class MirrorVerifier {
             ok -> {
               MetadataImage image = broker.image();
               Mirror mirror = MirrorSpecs.find(image, request.getMirror()).value().getMirror();
-              Page page =
-                  new Page(
-                      mirror,
-                      MirrorSpecs.topicOf(image, mirror, request.getTopic()).value(),
-                      request,
-                      call);
-              return LeaderCall.start(
-                  broker, call.hop(), call.context(), leaders.budget(call.deadline()), page);
+              TopicImage topic = MirrorSpecs.topicOf(image, mirror, request.getTopic()).value();
+              return leaders
+                  .unary(MirrorServiceGrpc.getVerifyMirrorMethod(), request, Forwarder.Effect.READ)
+                  .serving(call)
+                  .about(topic)
+                  .start(
+                      leaders.budget(call.deadline()),
+                      () -> leaders.route(topic, request.getPartition(), call.hop()),
+                      new Page(mirror, topic, request, call)::verify);
             });
   }
 
@@ -79,7 +79,7 @@ final class MirrorVerifier {
         VerifyMirrorResponse.newBuilder().setNextOffset(offset));
   }
 
-  private final class Page implements LeaderCall.Steps<VerifyMirrorResponse> {
+  private final class Page {
     private final Mirror mirror;
     private final TopicImage topic;
     private final VerifyMirrorRequest request;
@@ -92,25 +92,7 @@ final class MirrorVerifier {
       this.call = call;
     }
 
-    @Override
-    public Route route() {
-      return leaders.route(topic, request.getPartition(), call.hop());
-    }
-
-    @Override
-    public CompletableFuture<VerifyMirrorResponse> forward(int brokerId) {
-      return leaders
-          .forwarder()
-          .unary(
-              Leaders.at(brokerId, topic).onBehalfOf(call.caller()),
-              MirrorServiceGrpc.getVerifyMirrorMethod(),
-              request,
-              Forwarder.Effect.READ,
-              call.deadline());
-    }
-
-    @Override
-    public CompletableFuture<VerifyMirrorResponse> runLocally(Route.Local leader) {
+    CompletableFuture<VerifyMirrorResponse> verify(Route.Local leader) {
       Partition partition = partitions.get(leader.raftGroupId());
       return sources
           .of(mirror)

@@ -7,7 +7,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.LeaderFanOut;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Leaders;
@@ -23,7 +22,6 @@ import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.QueueLaneServiceGrpc;
 import dev.almadia.internal.v1.ReportLanesRequest;
 import dev.almadia.internal.v1.ReportLanesResponse;
-import io.grpc.Context;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -57,44 +55,14 @@ final class LaneCalls {
    */
   CompletableFuture<CallLaneResponse> call(
       CallLaneRequest request, RetryBudget budget, Predicate<BrokerError> isRetryable) {
-    return LeaderCall.start(
-        broker,
-        Hop.PROXY,
-        Context.ROOT,
-        budget,
-        new LeaderCall.Steps<>() {
-          @Override
-          public Route route() {
-            return leaders.route(raftGroupId(), Hop.PROXY);
-          }
-
-          @Override
-          public long raftGroupId() {
-            return request.getLane().getRaftGroupId();
-          }
-
-          @Override
-          public boolean isRetryable(BrokerError error, boolean wasForwarded) {
-            return isRetryable.test(error);
-          }
-
-          @Override
-          public CompletableFuture<CallLaneResponse> runLocally(Route.Local leader) {
-            return local.call(request);
-          }
-
-          @Override
-          public CompletableFuture<CallLaneResponse> forward(int brokerId) {
-            return leaders
-                .forwarder()
-                .unary(
-                    Forwarder.Destination.of(brokerId),
-                    QueueLaneServiceGrpc.getCallLaneMethod(),
-                    request,
-                    request.hasWatchMs() ? Forwarder.Effect.READ : Forwarder.Effect.WRITE,
-                    broker.deadlineAfter(FORWARD_MS));
-          }
-        });
+    long raftGroupId = request.getLane().getRaftGroupId();
+    Forwarder.Effect effect = request.hasWatchMs() ? Forwarder.Effect.READ : Forwarder.Effect.WRITE;
+    return leaders
+        .unary(QueueLaneServiceGrpc.getCallLaneMethod(), request, effect)
+        .forwardingFor(FORWARD_MS)
+        .watching(raftGroupId)
+        .retryingIf(isRetryable)
+        .start(budget, () -> leaders.route(raftGroupId, Hop.PROXY), leader -> local.call(request));
   }
 
   /** Asks many lanes, with one call to each broker. The future never fails. */

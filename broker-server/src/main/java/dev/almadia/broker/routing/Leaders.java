@@ -10,6 +10,7 @@ import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,12 @@ public record Leaders(BrokerContext broker, Router router, Forwarder forwarder, 
     return known == null
         ? new Route.Refused(LeaderReads.noLeader(broker, raftGroupId))
         : route(known.topic(), known.partition().partition(), hop);
+  }
+
+  /** Prepares a call that forwards this request. */
+  public <Q, R> UnaryLeaderCall<Q, R> unary(
+      MethodDescriptor<Q, R> method, Q request, Forwarder.Effect effect) {
+    return new UnaryLeaderCall<>(broker, forwarder, method, request, effect);
   }
 
   /** The destination for a call about this topic id, not about a later topic of the same name. */

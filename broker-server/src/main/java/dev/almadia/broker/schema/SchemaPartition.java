@@ -22,8 +22,8 @@ import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.UnaryLeaderCall;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -44,7 +44,6 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Context;
 import io.grpc.Deadline;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -133,18 +132,18 @@ final class SchemaPartition {
   CompletableFuture<ReadSchemaLogResponse> read(ReadSchemaLogRequest request, Hop hop) {
     SchemaLogPosition from = request.getFrom();
     Partition partition = partitions.get(from.getGroupId());
-    return new AtLeader<>(
-            SchemaLogServiceGrpc.getReadSchemaLogMethod(),
-            request,
-            from.getGroupId(),
-            hop,
-            leader ->
-                partition
-                    .confirmLeader()
-                    .thenCompose(
-                        view ->
-                            partition.read(broker.readPool(), () -> page(partition, view, from))))
-        .start(Forwarder.Effect.READ, FORWARD_MS, null);
+    return atLeader(
+        leaders
+            .unary(SchemaLogServiceGrpc.getReadSchemaLogMethod(), request, Forwarder.Effect.READ)
+            .forwardingFor(FORWARD_MS),
+        from.getGroupId(),
+        hop,
+        null,
+        leader ->
+            partition
+                .confirmLeader()
+                .thenCompose(
+                    view -> partition.read(broker.readPool(), () -> page(partition, view, from))));
   }
 
   private static ReadSchemaLogResponse page(
@@ -171,17 +170,18 @@ final class SchemaPartition {
   CompletableFuture<AwaitSchemaLogResponse> await(
       AwaitSchemaLogRequest request, Hop hop, Context call) {
     SchemaLogPosition known = request.getKnown();
-    return new AtLeader<>(
-            SchemaLogServiceGrpc.getAwaitSchemaLogMethod(),
-            request,
-            known.getGroupId(),
-            hop,
-            leader -> {
-              CompletableFuture<AwaitSchemaLogResponse> answer = new CompletableFuture<>();
-              awaitHere(known, broker.deadlineAfter(AWAIT_MS), call, answer);
-              return answer;
-            })
-        .start(Forwarder.Effect.READ, AWAIT_MS + FORWARD_MS, null);
+    return atLeader(
+        leaders
+            .unary(SchemaLogServiceGrpc.getAwaitSchemaLogMethod(), request, Forwarder.Effect.READ)
+            .forwardingFor(AWAIT_MS + FORWARD_MS),
+        known.getGroupId(),
+        hop,
+        null,
+        leader -> {
+          CompletableFuture<AwaitSchemaLogResponse> answer = new CompletableFuture<>();
+          awaitHere(known, broker.deadlineAfter(AWAIT_MS), call, answer);
+          return answer;
+        });
   }
 
   private void awaitHere(
@@ -210,13 +210,14 @@ final class SchemaPartition {
   /** Appends a batch. It is not sent again once it may have been applied. */
   CompletableFuture<AppendSchemaLogResponse> append(
       AppendSchemaLogRequest request, Hop hop, @Nullable Deadline deadline) {
-    return new AtLeader<>(
-            SchemaLogServiceGrpc.getAppendSchemaLogMethod(),
-            request,
-            request.getExpected().getGroupId(),
-            hop,
-            leader -> Async.ifAccepted(admit(request, leader), ok -> appendHere(request)))
-        .start(Forwarder.Effect.WRITE, FORWARD_MS, deadline);
+    return atLeader(
+        leaders
+            .unary(SchemaLogServiceGrpc.getAppendSchemaLogMethod(), request, Forwarder.Effect.WRITE)
+            .forwardingFor(FORWARD_MS),
+        request.getExpected().getGroupId(),
+        hop,
+        deadline,
+        leader -> Async.ifAccepted(admit(request, leader), ok -> appendHere(request)));
   }
 
   /** In another term, the expected offset could be the end of another history. */
@@ -273,66 +274,22 @@ final class SchemaPartition {
     return error.reason() == ErrorReason.ERROR_REASON_EXPECTED_OFFSET_MISMATCH;
   }
 
-  /** One call, which runs here or is forwarded. */
-  private final class AtLeader<Q, R> {
-    private final MethodDescriptor<Q, R> method;
-    private final Q request;
-    private final long raftGroupId;
-    private final Hop hop;
-    private final Function<Route.Local, CompletableFuture<R>> here;
+  /** Runs a call here, or forwards it. The deadline ends the search for a leader. */
+  private <R> CompletableFuture<R> atLeader(
+      UnaryLeaderCall<?, R> call,
+      long raftGroupId,
+      Hop hop,
+      @Nullable Deadline deadline,
+      Function<Route.Local, CompletableFuture<R>> here) {
+    return call.withHop(hop)
+        .watching(raftGroupId)
+        .start(leaders.budget(deadline), () -> route(raftGroupId, hop), here);
+  }
 
-    AtLeader(
-        MethodDescriptor<Q, R> method,
-        Q request,
-        long raftGroupId,
-        Hop hop,
-        Function<Route.Local, CompletableFuture<R>> here) {
-      this.method = method;
-      this.request = request;
-      this.raftGroupId = raftGroupId;
-      this.hop = hop;
-      this.here = here;
-    }
-
-    /** The deadline ends the search for a leader. */
-    CompletableFuture<R> start(
-        Forwarder.Effect effect, long forwardMs, @Nullable Deadline deadline) {
-      return LeaderCall.start(
-          broker,
-          hop,
-          Context.ROOT,
-          leaders.budget(deadline),
-          new LeaderCall.Steps<R>() {
-            @Override
-            public Route route() {
-              // Either broker may lack the newest metadata.
-              return raftGroupOf(broker.image()) == raftGroupId
-                  ? leaders.route(raftGroupId, hop)
-                  : new Route.NoLeader(Errors.noLeader(TopicNames.SCHEMAS, 0));
-            }
-
-            @Override
-            public long raftGroupId() {
-              return raftGroupId;
-            }
-
-            @Override
-            public CompletableFuture<R> runLocally(Route.Local leader) {
-              return here.apply(leader);
-            }
-
-            @Override
-            public CompletableFuture<R> forward(int brokerId) {
-              return leaders
-                  .forwarder()
-                  .unary(
-                      Forwarder.Destination.of(brokerId),
-                      method,
-                      request,
-                      effect,
-                      broker.deadlineAfter(forwardMs));
-            }
-          });
-    }
+  /** Either broker may lack the newest metadata. */
+  private Route route(long raftGroupId, Hop hop) {
+    return raftGroupOf(broker.image()) == raftGroupId
+        ? leaders.route(raftGroupId, hop)
+        : new Route.NoLeader(Errors.noLeader(TopicNames.SCHEMAS, 0));
   }
 }

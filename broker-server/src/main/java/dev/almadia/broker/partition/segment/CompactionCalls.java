@@ -13,9 +13,9 @@ import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
+import dev.almadia.broker.routing.UnaryLeaderCall;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.ByteSlices;
@@ -29,8 +29,6 @@ import dev.almadia.v1.GetLatestRequest;
 import dev.almadia.v1.GetLatestResponse;
 import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.TopicServiceGrpc;
-import io.grpc.Deadline;
-import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -71,9 +69,11 @@ public final class CompactionCalls {
                       : Murmur2.partition(key, 0, key.length, topic.partitions().size());
               var forwarded = request.toBuilder().setPartition(number).build();
               return atLeader(
-                  new Target(topic, number, call, call.deadline()),
-                  ConsumerServiceGrpc.getGetLatestMethod(),
-                  forwarded,
+                  topic,
+                  number,
+                  call,
+                  leaders.unary(
+                      ConsumerServiceGrpc.getGetLatestMethod(), forwarded, Forwarder.Effect.READ),
                   (partition, view) ->
                       partition.read(
                           broker.readPool(),
@@ -102,69 +102,53 @@ public final class CompactionCalls {
 
   public CompletableFuture<CompactPartitionResponse> compact(
       CompactPartitionRequest request, CallContext call) {
-    Deadline deadline =
-        call.deadline() == null ? broker.deadlineAfter(COMPACT_MS) : call.deadline();
+    var unary =
+        leaders
+            .unary(TopicServiceGrpc.getCompactPartitionMethod(), request, Forwarder.Effect.READ)
+            .forwardingFor(COMPACT_MS);
     return topics
         .find(request.getTopic(), request.getPartition(), call)
         .thenCompose(
             topic ->
                 atLeader(
-                    new Target(topic, request.getPartition(), call, deadline),
-                    TopicServiceGrpc.getCompactPartitionMethod(),
-                    request,
+                    topic,
+                    request.getPartition(),
+                    call,
+                    unary,
                     (partition, view) -> jobs.compact(view)));
   }
 
-  private record Target(
-      TopicImage topic, int partition, CallContext call, @Nullable Deadline deadline) {}
-
   /** Runs a step on the confirmed leader. Both calls may be repeated. */
-  private <Q, R> CompletableFuture<R> atLeader(
-      Target target,
-      MethodDescriptor<Q, R> method,
-      Q request,
+  private <R> CompletableFuture<R> atLeader(
+      TopicImage topic,
+      int number,
+      CallContext call,
+      UnaryLeaderCall<?, R> unary,
       BiFunction<Partition, GroupView, CompletableFuture<R>> step) {
-    TopicImage topic = target.topic();
-    CallContext call = target.call();
-    if (target.partition() < 0) {
+    if (number < 0) {
       return Async.refused(
-          Errors.partitionNotFound(topic.name(), target.partition(), topic.partitions().size()));
+          Errors.partitionNotFound(topic.name(), number, topic.partitions().size()));
     }
-    return LeaderCall.start(
-        broker,
-        call.hop(),
-        call.context(),
-        leaders.budget(call.deadline()),
-        new LeaderCall.Steps<R>() {
-          @Override
-          public Route route() {
-            // The broker that the client called has decided; the leader's metadata may lag.
-            Decision<Ok> isOn = TopicCompaction.checkOn(broker.image().newest(topic));
-            if (isOn.isRefused()) {
-              return call.hop() == Hop.FORWARDED
-                  ? new Route.NoLeader(Errors.noLeader(topic.name(), target.partition()))
-                  : new Route.Refused(isOn.error());
-            }
-            return leaders.route(topic, target.partition(), call.hop());
-          }
+    return unary
+        .serving(call)
+        .about(topic)
+        .start(
+            leaders.budget(call.deadline()),
+            () -> route(topic, number, call.hop()),
+            leader -> {
+              Partition partition = partitions.get(leader.raftGroupId());
+              return partition.confirmLeader().thenCompose(view -> step.apply(partition, view));
+            });
+  }
 
-          @Override
-          public CompletableFuture<R> runLocally(Route.Local local) {
-            Partition partition = partitions.get(local.raftGroupId());
-            return partition.confirmLeader().thenCompose(view -> step.apply(partition, view));
-          }
-
-          @Override
-          public CompletableFuture<R> forward(int brokerId) {
-            return leaders
-                .forwarder()
-                .unary(
-                    Leaders.at(brokerId, topic).onBehalfOf(call.caller()),
-                    method,
-                    request,
-                    Forwarder.Effect.READ,
-                    target.deadline());
-          }
-        });
+  private Route route(TopicImage topic, int partition, Hop hop) {
+    // The broker that the client called has decided; the leader's metadata may lag.
+    Decision<Ok> isOn = TopicCompaction.checkOn(broker.image().newest(topic));
+    if (isOn.isRefused()) {
+      return hop == Hop.FORWARDED
+          ? new Route.NoLeader(Errors.noLeader(topic.name(), partition))
+          : new Route.Refused(isOn.error());
+    }
+    return leaders.route(topic, partition, hop);
   }
 }
