@@ -3,6 +3,7 @@ package dev.almadia.broker.mirror;
 
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
+import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.internal.v1.StoredMirror;
 import dev.almadia.v1.Mirror;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ final class Sources implements AutoCloseable {
     MirrorSource source = opener.apply(mirror);
     return CompletableFuture.completedFuture(source)
         .thenCompose(steps)
-        .whenComplete((answer, thrown) -> source.close());
+        .whenComplete(Cleanup.of((answer, thrown) -> source.close()));
   }
 
   /** Closes the connections of mirrors that are gone, or have another address now. */

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.topics.TopicSchemas;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.AccessControl.Origin;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -45,12 +46,13 @@ record SubjectRights(AccessControl access) {
     return access.isOff()
         ? change
         : change.whenComplete(
-            (answer, thrown) ->
-                access.auditChange(
-                    call.caller(),
-                    originOf(call, method),
-                    what,
-                    thrown == null ? "OK" : Statuses.nameOf(Async.errorOf(thrown))));
+            Cleanup.of(
+                (answer, thrown) ->
+                    access.auditChange(
+                        call.caller(),
+                        originOf(call, method),
+                        what,
+                        thrown == null ? "OK" : Statuses.nameOf(Async.errorOf(thrown)))));
   }
 
   private static Origin originOf(CallContext call, MethodDescriptor<?, ?> method) {

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
+import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.store.StoreException;
@@ -68,14 +69,16 @@ final class SegmentObjects {
   CompletableFuture<Ok> upload(Partition partition, Segment segment) {
     return upload(partition.raftGroupId(), segment)
         .whenComplete(
-            (ok, thrown) -> {
-              if (thrown != null && isOfContent(thrown)) {
-                partition
-                    .segments()
-                    .markDamaged(
-                        segment.getName(), String.valueOf(Statuses.unwrap(thrown).getMessage()));
-              }
-            });
+            Cleanup.of(
+                (ok, thrown) -> {
+                  if (thrown != null && isOfContent(thrown)) {
+                    partition
+                        .segments()
+                        .markDamaged(
+                            segment.getName(),
+                            String.valueOf(Statuses.unwrap(thrown).getMessage()));
+                  }
+                }));
   }
 
   /** Whether a request has failed because a file or an object is missing or damaged. */
