@@ -103,6 +103,12 @@ final class JobRunner {
               if (partition.segments().list().version() != list.version()) {
                 throw SegmentChanges.outdated();
               }
+              if (!TieringRules.continuesAdoption(list, manifest.list())) {
+                throw work.bucket.error(
+                    "the manifest "
+                        + begun
+                        + " has changed during the restore; put it back, or restore again");
+              }
               return commit(
                   TieringRules.adoption(
                       list, term, changes.epoch(), manifest, work.limits.adoptedMax()));

@@ -15,6 +15,7 @@ import dev.almadia.broker.partition.core.segment.SegmentWriter;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.partition.log.SegmentShelf;
+import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
@@ -221,12 +222,17 @@ final class SegmentBuilds {
               partition
                   .segments()
                   .readInOrder(
-                      left.element(), reader -> reader.read(nextOffset[0], limits.stepBytes()));
+                      left.element(),
+                      reader -> reader.readFollowing(nextOffset[0], limits.stepBytes()));
           long bytes = 1;
           for (SegmentReader.Batch batch : batches) {
             add.accept(writer, batch);
             nextOffset[0] = batch.nextOffset();
             bytes += batch.bytes().length();
+          }
+          if (writer.hasTooManyKeys()) {
+            // Rolls and merges stay far below the limit.
+            throw work.bucket.error("a restored segment has more keys than any broker writes");
           }
           if (batches.isEmpty()) {
             left.remove();
@@ -406,11 +412,12 @@ final class SegmentBuilds {
                 return segment;
               })
           .whenComplete(
-              (segment, thrown) -> {
-                if (output != null) {
-                  output.close();
-                }
-              });
+              Cleanup.of(
+                  (segment, thrown) -> {
+                    if (output != null) {
+                      output.close();
+                    }
+                  }));
     }
   }
 }

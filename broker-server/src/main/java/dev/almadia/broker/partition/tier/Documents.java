@@ -99,10 +99,10 @@ public final class Documents {
     return null;
   }
 
-  /** A manifest's list; null if no copy is intact. */
+  /** A manifest's list; null if it is damaged: no copy is intact, or the list is malformed. */
   public static @Nullable SegmentList readManifest(ObjectStore store, Document manifest) {
     SegmentListState state = read(store, manifest, SegmentListState.parser());
-    return state == null ? null : new SegmentList(state);
+    return state == null || !SegmentList.isWellFormed(state) ? null : new SegmentList(state);
   }
 
   private static @Nullable CheckedObject intact(ObjectStore store, String folder, Item item) {

@@ -21,6 +21,9 @@ public final class KeyTable {
   /** For sorting, a row's number replaces this many low bits of its digest. */
   private static final int NUMBER_BITS = 24;
 
+  /** The most keys that can be sorted. */
+  static final int KEYS_MAX = (1 << NUMBER_BITS) - 1;
+
   private static final int FIRST_ROWS = 16;
 
   private final MessageDigest sha256 = KeyDigest.newSha256();
@@ -99,7 +102,7 @@ public final class KeyTable {
   /** The numbers of the rows, by digest. */
   int[] sorted() {
     long mask = (1L << NUMBER_BITS) - 1;
-    Invariant.check(size <= mask, "{} keys in a segment", size);
+    Invariant.check(size <= KEYS_MAX, "{} keys in a segment", size);
     long[] prefixes = new long[size];
     Arrays.setAll(prefixes, row -> (high(row) & ~mask) | row);
     Arrays.sort(prefixes);

@@ -45,6 +45,35 @@ public final class SegmentList {
     this.uploadedCount = uploaded;
   }
 
+  /**
+   * Whether a broker can have made this state. One from outside the cluster must pass before it
+   * becomes a list, because a broken invariant halts the broker.
+   */
+  public static boolean isWellFormed(SegmentListState state) {
+    Segment before = null;
+    for (Segment segment : state.getSegmentsList()) {
+      if (!isWellFormed(segment) || (before != null && !mayFollow(before, segment))) {
+        return false;
+      }
+      before = segment;
+    }
+    return state.getStartOffset() >= 0
+        && state.getStartOffset() <= TieringRules.restoredEnd(new SegmentList(state));
+  }
+
+  private static boolean isWellFormed(Segment segment) {
+    return segment.getFirstOffset() >= 0
+        && segment.getFirstOffset() < segment.getEndOffset()
+        && segment.getIndexBytes() >= 0
+        && segment.getIndexBytes()
+            <= Math.min(segment.getFileBytes(), SegmentSummary.INDEX_BYTES_MAX);
+  }
+
+  private static boolean mayFollow(Segment before, Segment segment) {
+    return segment.getFirstOffset() == before.getEndOffset()
+        && (before.getUploaded() || !segment.getUploaded());
+  }
+
   public SegmentListState state() {
     return state;
   }

@@ -63,6 +63,25 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
     return batches;
   }
 
+  /**
+   * As {@link #read}, for a rewrite that has all records before the offset. A batch that reaches
+   * back is damage: the checksums of a restored object do not show that it fits its neighbours.
+   */
+  public List<Batch> readFollowing(long offset, long bytesMax) {
+    List<Batch> batches = read(offset, bytesMax);
+    long endOffset = offset;
+    for (Batch batch : batches) {
+      StoredBatches.Stored stored = StoredBatches.read(batch.bytes());
+      if (stored.firstOffset() < endOffset || stored.nextOffset() != batch.nextOffset()) {
+        throw new StoreException(
+            StoreException.Reason.CORRUPT,
+            "its batch at offset " + stored.firstOffset() + " is out of order");
+      }
+      endOffset = batch.nextOffset();
+    }
+    return batches;
+  }
+
   /** Where a reader can go on if the block with an offset is damaged. */
   public long blockEnd(long offset) {
     int block = index.blockOf(offset);

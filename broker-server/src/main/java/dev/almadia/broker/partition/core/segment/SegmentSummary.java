@@ -24,7 +24,7 @@ public record SegmentSummary(Segment segment, boolean hasKeys, boolean isIndexCh
   private static final int TAIL_BYTES = 256 << 10;
 
   /** A damaged footer must not make the reader load the whole file. */
-  private static final int INDEX_BYTES_MAX = 16 << 20;
+  static final int INDEX_BYTES_MAX = 16 << 20;
 
   /** Polynomials have their lowest term in the highest bit, as in the CRC32C itself. */
   private static final int CRC_POLYNOMIAL = 0x82F63B78;

@@ -111,6 +111,11 @@ public final class SegmentWriter {
     return segment.getRecords();
   }
 
+  /** Whether it has more keys than a key index can hold, and so cannot be finished. */
+  public boolean hasTooManyKeys() {
+    return keys != null && keys.size() > KeyTable.KEYS_MAX;
+  }
+
   /** The offset after the last record; 0 before the first. */
   public long endOffset() {
     return segment.getEndOffset();

@@ -149,6 +149,19 @@ public final class TieringRules {
             Adoption.newBuilder().setStartOffset(offset).setEndOffset(offset).setLast(true));
   }
 
+  /**
+   * Whether a manifest goes on where the adopted part ends. It may be replaced between two steps.
+   */
+  public static boolean continuesAdoption(SegmentList own, SegmentList manifest) {
+    long adoptedEnd = own.state().getRestore().getEndOffset();
+    int next = manifest.numberOf(adoptedEnd);
+    long nextOffset =
+        next < manifest.uploadedCount()
+            ? manifest.segments().get(next).getFirstOffset()
+            : restoredEnd(manifest);
+    return adoptedEnd == 0 || adoptedEnd == nextOffset;
+  }
+
   /** The next step of a restore. Each segment gets a name with this list's stamp. */
   public static SegmentChange.Builder adoption(
       SegmentList own, long term, int epoch, Manifest manifest, int segmentsMax) {

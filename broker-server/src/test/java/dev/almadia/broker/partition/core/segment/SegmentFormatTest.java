@@ -345,4 +345,16 @@ class SegmentFormatTest {
                 .put(older.file, footerStart, SegmentIndex.FOOTER_BYTES)
                 .array());
   }
+
+  @Test
+  void aRewriteTakesABatchThatReachesBackForDamage() {
+    Made made = make(new Random(1), 0, 1, 10);
+    long firstOffset = made.records.get(0).offset;
+
+    assertThat(made.reader().readFollowing(firstOffset, 0)).hasSize(1);
+    assertThatThrownBy(() -> made.reader().readFollowing(firstOffset + 1, 0))
+        .isInstanceOfSatisfying(
+            StoreException.class,
+            e -> assertThat(e.reason()).isEqualTo(StoreException.Reason.CORRUPT));
+  }
 }

@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.core.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.internal.v1.Adoption;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentListState;
 import dev.almadia.raft.core.EntryId;
@@ -112,5 +113,22 @@ class TieringRulesTest {
         .isEqualTo(held.subList(0, 2));
     assertThat(TieringRules.evicted(config.setLocalRetentionBytes(199).build(), held, 0, false))
         .isEqualTo(held.subList(0, 2));
+  }
+
+  @Test
+  void anAdoptionGoesOnOnlyAtABoundaryOfItsManifest() {
+    SegmentList manifest = list(1, 2, "a", "b");
+
+    assertThat(
+            Stream.of(0, 5, 10, 20, 30)
+                .filter(end -> TieringRules.continuesAdoption(adoptedUntil(end), manifest)))
+        .containsExactly(0, 10, 20);
+  }
+
+  private static SegmentList adoptedUntil(long endOffset) {
+    return new SegmentList(
+        SegmentListState.newBuilder()
+            .setRestore(Adoption.newBuilder().setEndOffset(endOffset))
+            .build());
   }
 }
