@@ -13,12 +13,6 @@ import dev.almadia.broker.metadata.core.features.Features;
 public final class RestoreAdvice {
   private RestoreAdvice() {}
 
-  /** Whether the topic's partitions can be restored in place. */
-  public static boolean isInPlace(MetadataImage image, TopicImage topic) {
-    return TopicTiering.wasEverOn(topic.config())
-        && Features.isUsed(Feature.PARTITION_RESTORES, image);
-  }
-
   /**
    * The quoted command that brings a partition's uploaded records back.
    *
