@@ -147,7 +147,8 @@ final class MirrorAdmin {
                 return steps.apply(first).thenApply(round -> report(stored.getMirror(), round));
               }
               MirrorSync sync = controller.syncOf(name);
-              return sync.inTurn(
+              return sync.turns
+                  .run(
                       () ->
                           steps
                               .apply(new TopicRound(context, source, false))

@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** What the parts of this package share, and their questions to all brokers. Timer thread only. */
 record MirrorContext(
@@ -43,12 +43,9 @@ record MirrorContext(
     return Async.onTimer(broker(), future);
   }
 
-  /** Runs steps on the timer thread. Any thread. */
-  <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> steps) {
-    CompletableFuture<Decision.Ok> start = new CompletableFuture<>();
-    CompletableFuture<T> done = start.thenCompose(ok -> steps.get());
-    Async.schedule(broker(), () -> start.complete(Decision.Ok.OK), 0);
-    return done;
+  /** The timer thread. Any thread may ask for it. */
+  Executor timer() {
+    return Async.timer(broker());
   }
 
   /** Fails unless this broker leads the metadata, and the command is accepted. */
@@ -100,7 +97,8 @@ record MirrorContext(
 
   /** Any thread. */
   CompletableFuture<ReportMirrorResponse> reportHere(ReportMirrorRequest request) {
-    return run(() -> CompletableFuture.completedFuture(fetchers.report(request.getMirrorId())));
+    return Async.startOn(
+        timer(), () -> CompletableFuture.completedFuture(fetchers.report(request.getMirrorId())));
   }
 
   /** Looks at some topics on both sides. The source's ranges are read last. */

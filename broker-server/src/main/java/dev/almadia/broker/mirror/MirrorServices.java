@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.mirror.core.PromotionGate;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -134,7 +135,8 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
             Answers.unary((request, call) -> context.reportHere(request)))
         .addMethod(
             BrokerMirrorServiceGrpc.getCheckSourceMethod(),
-            Answers.unary((request, call) -> context.run(() -> admin.checkHere(request))))
+            Answers.unary(
+                (request, call) -> Async.startOn(context.timer(), () -> admin.checkHere(request))))
         .build();
   }
 
@@ -174,7 +176,9 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
                       context
                           .broker()
                           .metadataBarrier(call.deadline())
-                          .thenCompose(ok -> context.run(() -> steps.apply(request, call)))
+                          .thenCompose(
+                              ok ->
+                                  Async.startOn(context.timer(), () -> steps.apply(request, call)))
                           .thenCompose(propagate));
             }));
   }

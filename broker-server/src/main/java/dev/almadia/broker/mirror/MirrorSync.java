@@ -21,6 +21,7 @@ import dev.almadia.broker.mirror.core.OffsetRound;
 import dev.almadia.broker.mirror.core.SourceGroups;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.broker.security.Visibility;
 import dev.almadia.internal.v1.CopyOffsets;
 import dev.almadia.internal.v1.GroupRecord;
@@ -70,12 +71,15 @@ final class MirrorSync {
 
   private static final int GROUPS_AT_ONCE = 16;
 
+  /** Each waiting promotion holds its call in memory. */
+  private static final int JOBS_MAX = 10_000;
+
   private final MirrorContext context;
   final String name;
   private final LongSupplier roundNumbers;
 
-  /** The end of the work so far. Rounds, creations and promotions take turns. */
-  private CompletableFuture<?> last = CompletableFuture.completedFuture(Decision.Ok.OK);
+  /** Rounds, creations and promotions take turns. */
+  final Turns turns;
 
   private long nextRoundNanos;
   private long rounds;
@@ -95,6 +99,7 @@ final class MirrorSync {
     this.context = context;
     this.name = name;
     this.roundNumbers = roundNumbers;
+    turns = new Turns("queue of a mirror", context.timer(), 1, JOBS_MAX);
     nextRoundNanos = context.broker().nanoTime();
   }
 
@@ -114,18 +119,10 @@ final class MirrorSync {
     return findings;
   }
 
-  /** Runs steps after all earlier ones. */
-  <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> steps) {
-    CompletableFuture<T> done =
-        last.handle((answer, thrown) -> Decision.Ok.OK).thenCompose(ok -> steps.get());
-    last = done;
-    return done;
-  }
-
   /** Starts a round if one is due. */
   void tick() {
     long nowNanos = context.broker().nanoTime();
-    if (last.isDone() && nowNanos - nextRoundNanos >= 0) {
+    if (turns.isIdle() && nowNanos - nextRoundNanos >= 0) {
       nextRoundNanos = nowNanos + ROUND_NANOS;
       boolean withConfigs = rounds++ % CONFIG_ROUNDS == 0;
       step(
@@ -139,7 +136,7 @@ final class MirrorSync {
 
   private <T> void step(MirrorCode code, Supplier<CompletableFuture<T>> work) {
     Async.whenDone(
-        inTurn(work),
+        turns.run(work),
         done -> failures.remove(code),
         error -> {
           if (failures.put(code, MirrorErrors.noteOf(error, code)) == null

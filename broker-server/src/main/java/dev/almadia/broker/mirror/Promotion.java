@@ -92,7 +92,7 @@ final class Promotion {
 
   private <T> void then(Supplier<CompletableFuture<T>> step, Consumer<T> next) {
     Async.whenDone(
-        context.run(step).thenAccept(next),
+        Async.startOn(context.timer(), step).thenAccept(next),
         (unused, thrown) -> {
           if (thrown != null) {
             done.completeExceptionally(thrown);
@@ -141,7 +141,7 @@ final class Promotion {
         () ->
             Async.decided(
                 checkGate()
-                    .thenCompose(ok -> sync.inTurn(this::copyLast))
+                    .thenCompose(ok -> sync.turns.run(this::copyLast))
                     .thenCompose(ok -> checkGate())),
         ready -> {
           if (!ready.isRefused() && !call.isCancelled()) {

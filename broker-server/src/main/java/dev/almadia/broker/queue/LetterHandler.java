@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.broker.security.AccessRefusals;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -24,13 +25,11 @@ import dev.almadia.v1.Permission;
 import dev.almadia.v1.QueueServiceGrpc;
 import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.RedriveDeadLettersResponse;
-import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * Serves ListDeadLetters and RedriveDeadLetters. Any thread; nothing blocks.
@@ -65,8 +64,8 @@ final class LetterHandler {
   private final QueueLookup lookup;
   private final Parts parts;
 
-  /** By group, the ends of its redrives in order. Guarded by this. */
-  private final Map<String, ArrayDeque<CompletableFuture<Ok>>> turns = new HashMap<>();
+  /** By group, while it has redrives. Guarded by this. */
+  private final Map<String, Turns> turns = new HashMap<>();
 
   LetterHandler(
       Leaders leaders, QueueLookup lookup, LetterStore store, LetterRedrive.Reopener reopener) {
@@ -190,10 +189,7 @@ final class LetterHandler {
                         call.deadline());
               }
               // The ends are from before the wait, or a double click would take second deaths.
-              return parts
-                  .store
-                  .open(group, topic)
-                  .thenCompose(log -> inTurn(group, () -> redrive(log, request, call)));
+              return parts.store.open(group, topic).thenCompose(log -> enqueue(log, request, call));
             });
   }
 
@@ -231,29 +227,18 @@ final class LetterHandler {
         .orElse(broker.brokerId());
   }
 
-  private <T> CompletableFuture<T> inTurn(String group, Supplier<CompletableFuture<T>> work) {
-    CompletableFuture<Ok> end = new CompletableFuture<>();
-    CompletableFuture<Ok> before;
-    synchronized (this) {
-      var waiting = turns.computeIfAbsent(group, none -> new ArrayDeque<>());
-      if (waiting.size() >= TURNS_MAX) {
-        return Async.refused(Errors.throttled("redrives of a queue group", TURNS_MAX));
-      }
-      before = waiting.isEmpty() ? CompletableFuture.completedFuture(Ok.OK) : waiting.getLast();
-      waiting.add(end);
-    }
-    return before
-        .thenCompose(ok -> work.get())
-        .whenComplete(
-            (answer, thrown) -> {
-              synchronized (this) {
-                var waiting = Objects.requireNonNull(turns.get(group));
-                var unused = waiting.removeFirst();
-                if (waiting.isEmpty()) {
-                  turns.remove(group);
-                }
-              }
-              end.complete(Ok.OK);
-            });
+  private synchronized CompletableFuture<RedriveDeadLettersResponse> enqueue(
+      LetterStore.Log log, RedriveDeadLettersRequest request, CallContext call) {
+    Turns ofGroup =
+        turns.computeIfAbsent(
+            request.getGroup(),
+            none -> new Turns("redrives of a queue group", Async.timer(broker), 1, TURNS_MAX));
+    var response = ofGroup.run(() -> redrive(log, request, call));
+    Async.whenDone(response, (answer, thrown) -> forgetIfIdle(request.getGroup()));
+    return response;
+  }
+
+  private synchronized void forgetIfIdle(String group) {
+    turns.computeIfPresent(group, (same, ofGroup) -> ofGroup.isIdle() ? null : ofGroup);
   }
 }

@@ -7,17 +7,16 @@ import dev.almadia.broker.cluster.core.access.Administrators;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
-import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
-import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.routing.Turns;
+import dev.almadia.broker.routing.UnaryLeaderCall;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -28,8 +27,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /**
@@ -50,11 +47,7 @@ final class AccessProposer {
   private final ControlContext context;
   private final Administrators admins;
   private final BrokerAccessCalls brokers;
-  private final Semaphore room = new Semaphore(WAITING_MAX);
-
-  /** Completes when the last queued change has ended. */
-  private final AtomicReference<CompletableFuture<Void>> lastTurn =
-      new AtomicReference<>(CompletableFuture.completedFuture(null));
+  private final Turns turns;
 
   /** Validates a request against the leader's image, and creates its command. */
   @FunctionalInterface
@@ -83,6 +76,7 @@ final class AccessProposer {
     this.context = parts.context();
     this.admins = admins;
     this.brokers = brokers;
+    this.turns = new Turns("queue of access changes", Async.timer(context), 1, WAITING_MAX);
   }
 
   /** Serves a call that changes access. Call it on the thread of the call's handler. */
@@ -96,62 +90,29 @@ final class AccessProposer {
     String name = method.getFullMethodName();
     // Checked here too, because the leader may run a version without this service.
     Features.check(Feature.SECURITY, context.image()).require();
-    LeaderCall.Steps<R> steps =
-        new LeaderCall.Steps<>() {
-          @Override
-          public Route route() {
-            return parts.router().routeMetadata(call.hop());
-          }
-
-          @Override
-          public CompletableFuture<R> runLocally(Route.Local leader) {
-            return Async.ifAccepted(
-                    admins.checkCaller(context.image(), call.caller(), name),
-                    ok -> inTurn(call, name, plan))
-                .thenCompose(AccessProposer.this::spread)
-                .thenApply(answer);
-          }
-
-          @Override
-          public CompletableFuture<R> forward(int brokerId) {
-            return parts
-                .forwarder()
-                .unary(
-                    Forwarder.Destination.of(brokerId).onBehalfOf(call.caller()),
-                    method,
-                    request,
-                    Forwarder.Effect.WRITE,
-                    call.deadline());
-          }
-
-          @Override
-          public boolean isRetryable(BrokerError error, boolean wasForwarded) {
-            return error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH || Retryable.is(error);
-          }
-
-          @Override
-          public long raftGroupId() {
-            return MetadataImage.METADATA_GROUP;
-          }
-        };
-    RetryBudget budget = RetryBudget.of(context, call.deadline(), RETRY_MS);
-    Answers.sendWhenDone(out, LeaderCall.start(context, call.hop(), call.context(), budget, steps));
+    Answers.sendWhenDone(
+        out,
+        new UnaryLeaderCall<>(context, parts.forwarder(), method, request, Forwarder.Effect.WRITE)
+            .serving(call)
+            .watching(MetadataImage.METADATA_GROUP)
+            .retryingIf(AccessProposer::isRetryable)
+            .start(
+                RetryBudget.of(context, call.deadline(), RETRY_MS),
+                () -> parts.router().routeMetadata(call.hop()),
+                leader -> runHere(call.caller(), name, plan).thenApply(answer)));
   }
 
-  private CompletableFuture<Outcome> inTurn(CallContext call, String method, Plan plan) {
-    if (!room.tryAcquire()) {
-      return Async.refused(Errors.throttled("queue of access changes", WAITING_MAX));
-    }
-    CompletableFuture<Void> turn = new CompletableFuture<>();
-    return lastTurn
-        .getAndSet(turn)
-        .thenCompose(unused -> currentImage())
-        .thenCompose(image -> change(image, call.caller(), method, plan))
-        .whenComplete(
-            (outcome, thrown) -> {
-              room.release();
-              Async.schedule(context, () -> turn.complete(null), 0);
-            });
+  private static boolean isRetryable(BrokerError error) {
+    return error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH || Retryable.is(error);
+  }
+
+  private CompletableFuture<Outcome> runHere(Caller caller, String method, Plan plan) {
+    return Async.ifAccepted(
+            admins.checkCaller(context.image(), caller, method),
+            ok ->
+                turns.run(
+                    () -> currentImage().thenCompose(image -> change(image, caller, method, plan))))
+        .thenCompose(this::spread);
   }
 
   /**

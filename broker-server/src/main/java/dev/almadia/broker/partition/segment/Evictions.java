@@ -10,6 +10,7 @@ import dev.almadia.broker.partition.log.PartitionSegments;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.ConfirmObjectRequest;
 import dev.almadia.internal.v1.ConfirmObjectResponse;
@@ -46,7 +47,7 @@ final class Evictions {
   private final SegmentWork work;
   private final BrokerContext broker;
   private final LocalSegments local;
-  private final SegmentWork.Turns turns;
+  private final Turns turns;
 
   /** The Raft groups whose files are in work, or which pause after that has failed. */
   private final Set<Long> busy = new HashSet<>();
@@ -55,7 +56,7 @@ final class Evictions {
     this.work = work;
     this.broker = work.broker;
     this.local = work.partitions.segments();
-    this.turns = work.new Turns(PARTITIONS_AT_ONCE);
+    this.turns = work.newTurns(PARTITIONS_AT_ONCE);
   }
 
   /** Serves ConfirmObject. */
@@ -78,6 +79,8 @@ final class Evictions {
               .build());
     }
     CompletableFuture<Boolean> isIntact = work.objects.confirm(partition, segment);
+    // The read may outlast this call.
+    Async.detach(isIntact);
     return CompletableFuture.anyOf(
             isIntact, work.pause(TimeUnit.MILLISECONDS.toNanos(CONFIRM_WAIT_MS)))
         .thenApply(
@@ -160,11 +163,9 @@ final class Evictions {
 
   private CompletableFuture<Boolean> isSeen(Partition partition, Segment segment) {
     long raftGroupId = partition.raftGroupId();
-    return askLeader(raftGroupId, segment.getName())
-        .handle(
-            (response, thrown) ->
-                thrown == null ? response.getVerdict() : ObjectVerdict.OBJECT_VERDICT_UNSPECIFIED)
-        .thenCompose(verdict -> isIntact(partition, segment, verdict))
+    return Async.orElse(
+            askLeader(raftGroupId, segment.getName()), ConfirmObjectResponse.getDefaultInstance())
+        .thenCompose(response -> isIntact(partition, segment, response.getVerdict()))
         .thenCompose(
             isIntact ->
                 isIntact

@@ -5,7 +5,9 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.ListSourcesRequest;
 import dev.almadia.internal.v1.ListSourcesResponse;
@@ -31,7 +33,7 @@ public final class ListedSources {
 
   private final SegmentWork work;
   private final BrokerContext broker;
-  private final SegmentWork.Turns rounds;
+  private final Turns rounds;
 
   private Map<Long, Set<String>> known = Map.of();
   private Deadline knownUntil;
@@ -42,7 +44,7 @@ public final class ListedSources {
   ListedSources(SegmentWork work) {
     this.work = work;
     this.broker = work.broker;
-    this.rounds = work.new Turns(1);
+    this.rounds = work.newTurns(1);
     this.knownUntil = broker.deadlineAfter(0);
     this.copiedUntil = knownUntil;
   }
@@ -115,10 +117,11 @@ public final class ListedSources {
     return work.repeat(
         () ->
             left.hasNext() && !found.containsKey(raftGroupId)
-                ? ask(left.next(), raftGroupId)
-                    .handle(
-                        (response, thrown) -> {
-                          if (thrown == null && response.getAdopted()) {
+                ? Async.orElse(
+                        ask(left.next(), raftGroupId), ListSourcesResponse.getDefaultInstance())
+                    .thenApply(
+                        response -> {
+                          if (response.getAdopted()) {
                             found.put(raftGroupId, Set.copyOf(response.getKeysList()));
                           }
                           return true;

@@ -4,7 +4,9 @@ package dev.almadia.broker.partition.segment;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.PartitionSegments;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.RepairObjectRequest;
 import dev.almadia.internal.v1.RepairObjectResponse;
@@ -35,14 +37,14 @@ final class ObjectRepairs {
 
   private final SegmentWork work;
   private final BrokerContext broker;
-  private final SegmentWork.Turns turns;
+  private final Turns turns;
   private final Map<Long, Round> rounds = new TreeMap<>();
   private final Map<Long, Deadline> nextRounds = new TreeMap<>();
 
   ObjectRepairs(SegmentWork work) {
     this.work = work;
     this.broker = work.broker;
-    this.turns = work.new Turns(2);
+    this.turns = work.newTurns(2);
   }
 
   /** Serves RepairObject. */
@@ -76,7 +78,8 @@ final class ObjectRepairs {
     boolean isNews = last == null || lostCount > last.lostCount();
     if (isNews || next == null || next.isExpired()) {
       int pauses = last == null || isNews ? 1 : Math.min(PAUSES_MAX, 2 * last.pauses());
-      rounds.put(raftGroupId, new Round(round(partition, pauses), pauses, lostCount));
+      rounds.put(
+          raftGroupId, new Round(Async.watched(round(partition, pauses)), pauses, lostCount));
     }
     return true;
   }
@@ -148,9 +151,14 @@ final class ObjectRepairs {
     return work.repeat(
         () ->
             left.hasNext()
-                ? work.call(
-                        left.next(), BrokerServiceGrpc.getRepairObjectMethod(), request, CALL_MS)
-                    .handle((response, thrown) -> thrown != null || !response.getHeld())
+                ? Async.orElse(
+                    work.call(
+                            left.next(),
+                            BrokerServiceGrpc.getRepairObjectMethod(),
+                            request,
+                            CALL_MS)
+                        .thenApply(response -> !response.getHeld()),
+                    true)
                 : CompletableFuture.completedFuture(false));
   }
 }

@@ -5,6 +5,7 @@ import com.google.common.collect.Iterables;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.internal.v1.Segment;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
@@ -20,11 +21,11 @@ final class ObjectScrub {
   private static final long BYTES_PER_SECOND = 1 << 20;
 
   private final SegmentWork work;
-  private final SegmentWork.Turns turns;
+  private final Turns turns;
 
   ObjectScrub(SegmentWork work) {
     this.work = work;
-    this.turns = work.new Turns(1);
+    this.turns = work.newTurns(1);
   }
 
   /** The turns of one partition in one term. */

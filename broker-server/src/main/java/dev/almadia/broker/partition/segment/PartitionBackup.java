@@ -14,6 +14,7 @@ import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.internal.v1.DiscardObjectsResponse;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentReport;
@@ -55,7 +56,7 @@ final class PartitionBackup {
   private final Errand scrubbing;
 
   /** Keeps a check of the newest manifest apart from the write of the next. */
-  private final SegmentWork.Turns manifestTurns;
+  private final Turns manifestTurns;
 
   /** An election must not make all partitions read their objects. */
   private final Deadline checksBegin;
@@ -89,7 +90,7 @@ final class PartitionBackup {
     this.inspecting = new Errand(work, this::advance);
     this.scrubbing = new Errand(work, () -> {});
     this.checksBegin = broker.deadlineAfter(bucket.config().keepMs());
-    this.manifestTurns = work.new Turns(1);
+    this.manifestTurns = work.newTurns(1);
   }
 
   private SegmentList list() {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.segment;
 
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.routing.Async;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -31,15 +32,22 @@ final class PassTurn {
     }
     CompletableFuture<Ok> joined = new CompletableFuture<>();
     place = joined;
-    var unused =
-        jobs.passes.run(
-            () -> {
-              if (!joined.isDone()) {
-                isGranted = true;
-                onGranted.run();
-              }
-              return joined;
-            });
+    Async.whenDone(
+        jobs.passes.run(() -> grant(joined)),
+        (ok, thrown) -> {
+          if (!joined.isDone() && !isGranted) {
+            // The queue was full, so the next request joins it again.
+            release();
+          }
+        });
+  }
+
+  private CompletableFuture<Ok> grant(CompletableFuture<Ok> joined) {
+    if (!joined.isDone()) {
+      isGranted = true;
+      onGranted.run();
+    }
+    return joined;
   }
 
   /** Gives the turn back, or stops waiting for it. */

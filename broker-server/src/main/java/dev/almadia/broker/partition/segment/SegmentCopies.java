@@ -14,6 +14,7 @@ import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.SegmentShelf;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.CheckSegmentsRequest;
 import dev.almadia.internal.v1.CheckSegmentsResponse;
@@ -65,8 +66,8 @@ public final class SegmentCopies {
   private final SegmentBuilds builds;
   private final Evictions evictions;
   private final ObjectRepairs objectRepairs;
-  private final SegmentWork.Turns preparations;
-  private final SegmentWork.Turns repairs;
+  private final Turns preparations;
+  private final Turns repairs;
 
   /** The segment that each partition is preparing. */
   private final Map<Long, Preparation> preparing = new TreeMap<>();
@@ -90,8 +91,8 @@ public final class SegmentCopies {
     this.builds = builds;
     this.evictions = new Evictions(work);
     this.objectRepairs = new ObjectRepairs(work);
-    this.preparations = work.new Turns(JOBS_AT_ONCE);
-    this.repairs = work.new Turns(JOBS_AT_ONCE);
+    this.preparations = work.newTurns(JOBS_AT_ONCE);
+    this.repairs = work.newTurns(JOBS_AT_ONCE);
     Metric.SEGMENTS_MISSING.read(broker.meters(), this, copies -> copies.missingCount);
     Metric.SEGMENTS_LOST.read(broker.meters(), this, copies -> copies.lostCount);
   }
@@ -430,8 +431,8 @@ public final class SegmentCopies {
               .setGroupId(partition.raftGroupId())
               .setSegment(segment)
               .build();
-      var unused =
-          work.call(source, BrokerServiceGrpc.getCheckSegmentsMethod(), request, PREPARE_WAIT_MS);
+      Async.detach(
+          work.call(source, BrokerServiceGrpc.getCheckSegmentsMethod(), request, PREPARE_WAIT_MS));
     } else if (e.reason() != StoreException.Reason.NOT_FOUND) {
       throw e;
     }

@@ -11,6 +11,7 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderDuties;
 import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.internal.v1.CheckSegmentsRequest;
 import dev.almadia.internal.v1.CheckSegmentsResponse;
 import dev.almadia.internal.v1.DiscardObjectsRequest;
@@ -39,9 +40,9 @@ public final class SegmentJobs implements AutoCloseable {
   final ObjectScrub scrub;
 
   /** For the leaders' rolls, key indexes and merges. */
-  final SegmentWork.Turns writes;
+  final Turns writes;
 
-  final SegmentWork.Turns passes;
+  final Turns passes;
   private final BrokerContext broker;
   private final SegmentCopies copies;
   private final ListedSources sources;
@@ -72,8 +73,8 @@ public final class SegmentJobs implements AutoCloseable {
     this.builds = new SegmentBuilds(work);
     this.copies = new SegmentCopies(work, builds);
     this.sources = new ListedSources(work);
-    this.writes = work.new Turns(1);
-    this.passes = work.new Turns(1);
+    this.writes = work.newTurns(1);
+    this.passes = work.newTurns(1);
     Metric.COMPACTION_LATE_TIME.read(broker.meters(), this, jobs -> jobs.lateMs / 1e3);
     Metric.UPLOAD_LATE_TIME.read(broker.meters(), this, jobs -> jobs.uploadLateMs / 1e3);
     Metric.BACKUP_AGE.read(broker.meters(), this, jobs -> jobs.backupAgeMs / 1e3);

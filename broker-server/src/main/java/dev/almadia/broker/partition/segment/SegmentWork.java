@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.segment;
 
-import com.google.common.base.Throwables;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.tier.Bucket;
@@ -13,13 +13,12 @@ import dev.almadia.broker.partition.tier.NotLoaded;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.Turns;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.raft.store.StoreException;
 import io.grpc.MethodDescriptor;
-import java.util.ArrayDeque;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -43,6 +42,9 @@ public final class SegmentWork implements Executor {
 
   /** A pass that yields to writers gets one in so many parts of the rate. */
   private static final int YIELDING_PARTS = 8;
+
+  /** The jobs of one queue. It has room for several of each partition. */
+  private static final int JOBS_MAX = 1_000_000;
 
   /**
    * What the broker allows.
@@ -221,20 +223,18 @@ public final class SegmentWork implements Executor {
     return allowance.freeBytes().getAsLong() - (freesSpace ? reserveBytes / 2 : reserveBytes);
   }
 
-  /**
-   * Why a job failed. A defect or an Error is also thrown on this thread, where a future cannot
-   * swallow it.
-   */
+  /** Why a job failed. A defect is reported, and any Error is fatal. */
   Throwable causeOf(Throwable thrown) {
     Throwable cause = Statuses.unwrap(thrown);
     if (!(cause instanceof BrokerException || cause instanceof StoreException)) {
-      execute(
-          () -> {
-            Throwables.throwIfUnchecked(cause);
-            throw new IllegalStateException(cause);
-          });
+      Defects.current().reportUncaught("a job on segments", cause);
     }
     return cause;
+  }
+
+  /** Lets so many jobs run at once on this thread. */
+  Turns newTurns(int runningMax) {
+    return new Turns("queue of jobs on segments", this, runningMax, JOBS_MAX);
   }
 
   /** Spreads bytes over time. Unused time is not saved up. */
@@ -252,34 +252,6 @@ public final class SegmentWork implements Executor {
       long costNanos = (long) (1e9 * Math.max(STEP_BYTES_MIN, bytes) / bytesPerSecond.getAsLong());
       spentUntilNanos = nowNanos + Math.max(0, spentUntilNanos - nowNanos + costNanos);
       return pause(spentUntilNanos - nowNanos);
-    }
-  }
-
-  /** Lets so many jobs run at once. The others wait in order. */
-  final class Turns {
-    private final Queue<Runnable> waiting = new ArrayDeque<>();
-    private int free;
-
-    Turns(int count) {
-      free = count;
-    }
-
-    <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> job) {
-      CompletableFuture<Ok> turn = new CompletableFuture<>();
-      waiting.add(() -> turn.complete(Ok.OK));
-      admit();
-      return turn.thenCompose(ok -> start(job))
-          .whenComplete(
-              (answer, thrown) -> {
-                free++;
-                admit();
-              });
-    }
-
-    private void admit() {
-      for (; free > 0 && !waiting.isEmpty(); free--) {
-        execute(waiting.remove());
-      }
     }
   }
 }
