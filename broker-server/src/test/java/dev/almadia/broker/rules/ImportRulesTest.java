@@ -4,6 +4,7 @@ package dev.almadia.broker.rules;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Iterables;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -20,8 +21,10 @@ import io.grpc.Context;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ImportRulesTest {
   private static final String CORE = "dev.almadia.broker..core..";
+  private static final Path SOURCES = Path.of("src", "main", "java", "dev", "almadia", "broker");
   private static final String PARTITION_LOG = "dev.almadia.broker.partition.log";
 
   /** The rooms of the broker. Each may use the ones before it. */
@@ -98,6 +102,62 @@ class ImportRulesTest {
                   .toArray(String[]::new))
           .check(MAIN);
     }
+  }
+
+  @Test
+  void queuesSchemasAndMirrorsDoNotImportEachOther() {
+    List<String> features = List.of("queue", "schema", "mirror");
+    for (String feature : features) {
+      noClasses()
+          .that()
+          .resideInAPackage("dev.almadia.broker." + feature + "..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              features.stream()
+                  .filter(other -> !other.equals(feature))
+                  .map(other -> "dev.almadia.broker." + other + "..")
+                  .toArray(String[]::new))
+          .check(MAIN);
+    }
+  }
+
+  /** Read from the sources, because a synchronized block is no modifier of a method. */
+  @Test
+  void coreTakesNoLockExceptInFourClassesThatSeveralThreadsRead() throws IOException {
+    Pattern lock = Pattern.compile("(?m)^[^*/\\n]*\\bsynchronized\\b");
+    List<String> locking = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(SOURCES)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        if (Iterables.contains(file, Path.of("core"))
+            && lock.matcher(Files.readString(file)).find()) {
+          locking.add(file.getFileName().toString());
+        }
+      }
+    }
+    assertThat(locking)
+        .containsExactlyInAnyOrder(
+            "AbortedRanges.java",
+            "KafkaTransactionTable.java",
+            "ParsedSchemas.java",
+            "LiveSubjects.java");
+  }
+
+  @Test
+  void periodicWorkRunsInALoop() {
+    noClasses()
+        .that()
+        .resideInAPackage("dev.almadia.broker..")
+        .and()
+        .resideOutsideOfPackage("dev.almadia.broker.transport..")
+        .and()
+        .haveNameNotMatching(".*\\.(Loop|Pools)(\\$.*)?")
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "a task is repeated",
+                access -> access.getName().matches("schedule(WithFixedDelay|AtFixedRate)")))
+        .check(MAIN);
   }
 
   @Test
@@ -172,8 +232,8 @@ class ImportRulesTest {
    */
   @Test
   void whatAppliesEntriesUsesNoRuleThatMayChange() throws IOException {
-    Path broker = Path.of("src", "main", "java", "dev", "almadia", "broker");
-    try (Stream<Path> files = Files.walk(broker)) {
+
+    try (Stream<Path> files = Files.walk(SOURCES)) {
       for (Path file : files.filter(ImportRulesTest::isApplying).toList()) {
         assertThat(Files.readAllLines(file))
             .as(file.toString())
