@@ -123,6 +123,15 @@ public final class Defects implements Thread.UncaughtExceptionHandler {
     };
   }
 
+  /** Runs a task of an executor, and {@linkplain #reportUncaught reports} what it throws. */
+  public static void runTask(String where, Runnable task) {
+    try {
+      task.run();
+    } catch (Throwable thrown) {
+      current().reportUncaught(where, thrown);
+    }
+  }
+
   /** Wraps a callback for a library that would only log what it throws, such as Netty. */
   public static Runnable guarded(String where, Runnable callback) {
     return () -> {

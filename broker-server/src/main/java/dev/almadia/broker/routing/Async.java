@@ -43,7 +43,9 @@ public final class Async {
   public static void schedule(BrokerContext broker, Runnable step, long pauseMs) {
     try {
       Future<?> unused =
-          broker.timers().schedule(() -> runTask(step), pauseMs, TimeUnit.MILLISECONDS);
+          broker
+              .timers()
+              .schedule(() -> Defects.runTask(STEP, step), pauseMs, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       LOG.debug("the broker has stopped", e);
     }
@@ -157,14 +159,6 @@ public final class Async {
     Throwable cause = thrown == null ? new IllegalStateException("the answer is null") : thrown;
     BrokerError error = Statuses.errorOf(cause);
     return error == null ? Defects.current().internalError(STEP, cause) : error;
-  }
-
-  private static void runTask(Runnable step) {
-    try {
-      step.run();
-    } catch (Throwable e) {
-      Defects.current().reportUncaught(STEP, e);
-    }
   }
 
   /**

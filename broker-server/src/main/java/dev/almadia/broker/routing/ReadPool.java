@@ -13,6 +13,8 @@ import java.util.function.Supplier;
 
 /** The bounded pool for work that blocks or takes long. Any thread. */
 public record ReadPool(int brokerId, Executor executor) {
+  private static final String TASK = "a task of the read pool";
+
   /** Starts a task, unless the pool is full. */
   public boolean maybeRun(Runnable task) {
     try {
@@ -55,7 +57,9 @@ public record ReadPool(int brokerId, Executor executor) {
 
   /** A lane of this pool. Its tasks run one at a time, and wait in the lane's own queue. */
   public ReadPool newLane() {
-    return new ReadPool(brokerId, MoreExecutors.newSequentialExecutor(executor));
+    Executor lane = MoreExecutors.newSequentialExecutor(executor);
+    // The lane would only log an exception.
+    return new ReadPool(brokerId, task -> lane.execute(() -> Defects.runTask(TASK, task)));
   }
 
   private <T> void complete(CompletableFuture<T> result, Supplier<T> work) {
@@ -66,7 +70,7 @@ public record ReadPool(int brokerId, Executor executor) {
     } catch (Throwable e) {
       // The caller sees only INTERNAL, so a store's exception must be logged too.
       try {
-        Defects.current().reportUncaught("a task of the read pool", e);
+        Defects.current().reportUncaught(TASK, e);
       } finally {
         result.completeExceptionally(new BrokerException(Errors.internal(brokerId)));
       }

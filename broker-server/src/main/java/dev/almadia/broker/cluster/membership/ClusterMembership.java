@@ -8,7 +8,6 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
-import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.core.Route;
@@ -134,7 +133,6 @@ public final class ClusterMembership {
       identity.setClusterId(image.clusterId());
       LOG.info("belongs to cluster {}", image.clusterId());
     } catch (RuntimeException e) {
-      Defects.current().report("the note of the cluster id", e);
       fatal.accept(e);
     }
   }
