@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -379,6 +380,7 @@ class CommandTest {
   }
 
   @Test
+  @Tag("integration")
   void versionCompletionAndExplain() {
     assertThat(runPlain("--version").out()).startsWith("almadia ").doesNotContain("${");
     assertThat(run("version").out()).contains("almadia");

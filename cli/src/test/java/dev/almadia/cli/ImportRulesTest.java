@@ -6,9 +6,11 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the imports between the packages of the command line going one way. */
+@Tag("integration")
 class ImportRulesTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()

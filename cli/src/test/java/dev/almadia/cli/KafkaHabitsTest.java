@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,6 +28,7 @@ class KafkaHabitsTest {
         "certs init --brokers 1=h | certs init --brokers 1=h",
         "access grant p reader --topic t --group g | access grant p reader --topic t --group g"
       })
+  @Tag("integration")
   void onlyFreeNamesAreRewritten(String typed, String meant) {
     assertThat(KafkaHabits.rewrite(Main.commandLine(Console.ofProcess()), typed.split(" ", -1)))
         .containsExactly(meant.split(" ", -1));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,7 @@ class LabCommandsTest {
     "verify, verify check history.jsonl",
     "bench steady, bench steady --topic top"
   })
+  @Tag("integration")
   void aMissingCommandSaysWhereToGetIt(String name, String line) {
     new Cli()
         .plain(line.split(" "))

@@ -15,6 +15,7 @@ import java.util.HexFormat;
 import java.util.Random;
 import java.util.zip.GZIPInputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,9 +24,20 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CodecsTest {
   @ParameterizedTest
   @EnumSource(names = {"CODEC_GZIP", "CODEC_LZ4", "CODEC_ZSTD"})
+  @Tag("integration")
   void whatIsCompressedComesBackInPiecesOfAnySize(Codec codec) throws Exception {
+    compressAndRead(codec, 300);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CODEC_GZIP", "CODEC_LZ4", "CODEC_ZSTD"})
+  void whatIsCompressedComesBackInPiecesOfAnySizeForAFewRounds(Codec codec) throws Exception {
+    compressAndRead(codec, 20);
+  }
+
+  private void compressAndRead(Codec codec, int rounds) throws Exception {
     Random random = new Random(codec.getNumber());
-    for (int round = 0; round < 300; round++) {
+    for (int round = 0; round < rounds; round++) {
       byte[] plain = data(random, random.nextInt(round % 10 == 0 ? 700_000 : 3_000));
       byte[] packed = padded(Codecs.compress(codec, padded(plain), 7, plain.length));
 
@@ -60,6 +72,7 @@ class CodecsTest {
     "CODEC_ZSTD, checksum.zst",
     "CODEC_GZIP, all-fields.gz"
   })
+  @Tag("integration")
   void readsWhatOtherToolsMakeAndRefusesAllThatIsAlmostThat(Codec codec, String file)
       throws Exception {
     byte[] packed = resource(file);
@@ -83,10 +96,21 @@ class CodecsTest {
 
   @ParameterizedTest
   @EnumSource(names = {"CODEC_GZIP", "CODEC_LZ4", "CODEC_ZSTD"})
+  @Tag("integration")
   void garbageIsRefusedAndNothingElseHappens(Codec codec) {
+    readGarbage(codec, 20_000);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CODEC_GZIP", "CODEC_LZ4", "CODEC_ZSTD"})
+  void garbageIsRefusedAndNothingElseHappensForAFewRounds(Codec codec) {
+    readGarbage(codec, 300);
+  }
+
+  private void readGarbage(Codec codec, int rounds) {
     Random random = new Random(9);
     byte[] start = Codecs.compress(codec, new byte[100], 0, 100);
-    for (int round = 0; round < 20_000; round++) {
+    for (int round = 0; round < rounds; round++) {
       byte[] garbage = new byte[random.nextInt(200)];
       random.nextBytes(garbage);
       int real = Math.min(random.nextInt(start.length), garbage.length);

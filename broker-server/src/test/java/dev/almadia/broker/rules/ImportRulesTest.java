@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Who may import whom. Packages named core decide and see nothing of the world; rooms and modules
  * use only those before them.
  */
+@Tag("integration")
 class ImportRulesTest {
   private static final String CORE = "dev.almadia.broker..core..";
   private static final Path SOURCES = Path.of("src", "main", "java", "dev", "almadia", "broker");

@@ -14,10 +14,12 @@ import java.security.cert.CertificateException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The files that the certs commands write, checked as a broker checks them. */
+@Tag("integration")
 class CertsCommandTest {
   @TempDir Path folder;
 

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -206,6 +207,7 @@ class RecordInputTest {
   }
 
   @Test
+  @Tag("integration")
   void recordsThatNoBrokerTakesAreRefusedBeforeTheyFillTheMemory() {
     assertThatThrownBy(() -> lines(endless("a\nb"), null))
         .isInstanceOfSatisfying(

@@ -23,6 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A member of a group, with a handler or by polling, against a group that counts and checks. */
@@ -182,6 +183,7 @@ class GroupConsumerTest {
   }
 
   @Test
+  @Tag("integration")
   void aBrokenStreamIsResumedWithoutGapAndWithoutRepeat() throws Exception {
     start(3, 2_000);
     try (GroupConsumer consumer = client.consumer(options(), this::note)) {

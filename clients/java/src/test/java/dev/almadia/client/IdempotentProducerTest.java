@@ -24,6 +24,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -153,6 +154,7 @@ class IdempotentProducerTest {
   /** Leaders that change all the time, streams that break at random: every record once. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("integration")
   void chaosLosesNothingAndDoublesNothing(long seed) throws Exception {
     Random random = new Random(seed);
     Map<Integer, List<String>> sent = new HashMap<>();

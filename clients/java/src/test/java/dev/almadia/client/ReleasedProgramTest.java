@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Programs that were compiled with a released client run with this one. */
+@Tag("integration")
 class ReleasedProgramTest {
   private static final Path COMPAT = Path.of("../../testing/compat");
 

@@ -7,6 +7,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RedriveCursorTest {
@@ -28,8 +29,18 @@ class RedriveCursorTest {
   }
 
   @Test
+  @Tag("integration")
   void anyMarksWithinTheRoomFitAndAreReadBack() {
-    for (int seed = 0; seed < 30; seed++) {
+    writeAndReadMarks(30);
+  }
+
+  @Test
+  void anyMarksWithinTheRoomFitAndAreReadBackForAFewSeeds() {
+    writeAndReadMarks(2);
+  }
+
+  private void writeAndReadMarks(int seeds) {
+    for (int seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed);
       int span = List.of(1_500, 4_000, 200_000).get(seed % 3);
       RedriveCursor cursor = new RedriveCursor(0, "");

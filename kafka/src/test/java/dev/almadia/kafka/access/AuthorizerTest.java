@@ -33,6 +33,7 @@ import org.apache.kafka.metadata.authorizer.StandardAcl;
 import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 import org.apache.kafka.server.authorizer.AuthorizationResult;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -139,8 +140,18 @@ class AuthorizerTest {
   }
 
   @Test
+  @Tag("integration")
   void randomRequestsGetKafkasAnswer() throws IOException {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+    compareAnswers(SEEDS);
+  }
+
+  @Test
+  void randomRequestsGetKafkasAnswerForAFewSeeds() throws IOException {
+    compareAnswers(10);
+  }
+
+  private void compareAnswers(int seeds) throws IOException {
+    for (int seed = 1; seed <= seeds; seed++) {
       random = new Random(seed);
       try (var kafka = new StandardAuthorizer();
           var metrics = new Metrics()) {
@@ -160,7 +171,7 @@ class AuthorizerTest {
     }
     assertThat(allowed)
         .as("both answers are common")
-        .isBetween(SEEDS * REQUESTS / 10, SEEDS * REQUESTS * 9 / 10);
+        .isBetween(seeds * REQUESTS / 10, seeds * REQUESTS * 9 / 10);
   }
 
   /** Kafka's search skips the wildcard for such a name, and so also skips a deny of all names. */

@@ -40,6 +40,7 @@ import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssi
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.JoinGroupResponse;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -59,17 +60,9 @@ class TwinTest {
   private final Set<String> seen = new TreeSet<>();
 
   @Test
+  @Tag("integration")
   void answersLikeKafkasCoordinator() {
-    List<String> differences = new ArrayList<>();
-    for (int seed = 1; seed <= Integer.getInteger("twin.seeds", 40); seed++) {
-      Run run = new Run(seed);
-      try {
-        run.play();
-      } catch (AssertionError | ReflectiveOperationException | RuntimeException e) {
-        differences.add("seed " + seed + ": " + e + "\nafter " + run.lastSteps());
-      }
-    }
-    assertThat(differences.stream().limit(3)).isEmpty();
+    compareAnswers(Integer.getInteger("twin.seeds", 40));
     for (String api : List.of("join", "sync", "heartbeat", "commit", "leave")) {
       assertThat(seen)
           .contains(api + " NONE", api + " UNKNOWN_MEMBER_ID", api + " FENCED_INSTANCE_ID");
@@ -83,6 +76,24 @@ class TwinTest {
             "join NOT_COORDINATOR",
             "join INCONSISTENT_GROUP_PROTOCOL",
             "sync INCONSISTENT_GROUP_PROTOCOL");
+  }
+
+  @Test
+  void answersLikeKafkasCoordinatorForAFewSeeds() {
+    compareAnswers(2);
+  }
+
+  private void compareAnswers(int seeds) {
+    List<String> differences = new ArrayList<>();
+    for (int seed = 1; seed <= seeds; seed++) {
+      Run run = new Run(seed);
+      try {
+        run.play();
+      } catch (AssertionError | ReflectiveOperationException | RuntimeException e) {
+        differences.add("seed " + seed + ": " + e + "\nafter " + run.lastSteps());
+      }
+    }
+    assertThat(differences.stream().limit(3)).isEmpty();
   }
 
   private record Call(

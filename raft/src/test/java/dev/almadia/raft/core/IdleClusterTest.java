@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,9 +33,19 @@ class IdleClusterTest {
   private long targets;
 
   @Test
+  @Tag("integration")
   void theShortWayComesToTheSameEndWhateverHappensToAnIdleGroup() {
+    search(SEEDS);
+  }
+
+  @Test
+  void theShortWayComesToTheSameEndWhateverHappensToAnIdleGroupForAFewSeeds() {
+    search(20);
+  }
+
+  private void search(int seeds) {
     long beatsTheSame = 0;
-    for (long seed = 1; seed <= SEEDS; seed++) {
+    for (long seed = 1; seed <= seeds; seed++) {
       chance = new Random(seed * 0x9E3779B97F4A7C15L + 7);
       int size = 1 + chance.nextInt(4);
       cluster = new TestCluster(members(size, chance.nextInt(2)), SETTINGS, chance::nextInt);
@@ -45,7 +56,7 @@ class IdleClusterTest {
       }
       beatsTheSame += cluster.beatsTheSame();
     }
-    assertThat(beatsTheSame).isGreaterThan(10L * SEEDS);
+    assertThat(beatsTheSame).isGreaterThan(10L * seeds);
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What happens at the bounds of queues, caches and loads. */
@@ -87,6 +88,7 @@ class BoundsTest {
   }
 
   @Test
+  @Tag("integration")
   void aFollowerFarBehindCatchesUpWithinTheBoundsOfTheLeader() {
     ShardLimits limits =
         new ShardLimits(100_000, 64 * KIB * KIB, 64 * KIB * KIB, 64 * KIB, 2, 32 * KIB);

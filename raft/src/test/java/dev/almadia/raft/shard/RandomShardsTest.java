@@ -3,6 +3,7 @@ package dev.almadia.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -13,11 +14,22 @@ class RandomShardsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("integration")
   void whatIsAcknowledgedStays(boolean synced) {
+    search(synced, SEEDS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void whatIsAcknowledgedStaysForAFewSeeds(boolean synced) {
+    search(synced, 2);
+  }
+
+  private void search(boolean synced, int seeds) {
     long acknowledged = 0;
     long cut = 0;
     long restores = 0;
-    for (long seed = 1; seed <= SEEDS; seed++) {
+    for (long seed = 1; seed <= seeds; seed++) {
       RandomShards run = new RandomShards(seed, synced);
       try {
         run.faults(6_000);
@@ -30,8 +42,8 @@ class RandomShardsTest {
       cut += run.entriesCut();
       restores += run.restores();
     }
-    assertThat(acknowledged).as("the faults leave something to check").isGreaterThan(100L * SEEDS);
-    assertThat(cut).isGreaterThan(50L * SEEDS);
-    assertThat(restores).isGreaterThan(SEEDS);
+    assertThat(acknowledged).as("the faults leave something to check").isGreaterThan(100L * seeds);
+    assertThat(cut).isGreaterThan(50L * seeds);
+    assertThat(restores).isGreaterThan(seeds);
   }
 }

@@ -9,6 +9,7 @@ import dev.almadia.raft.testing.TestProposal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Idle groups on three brokers. */
@@ -58,6 +59,7 @@ class SleepTest {
   }
 
   @Test
+  @Tag("integration")
   void manyRestoredGroupsCampaignAFewAtATimeAndAllGetLeaders() {
     int groups = WakeQueue.AWAKE_MAX / 3 + 600;
     LongStream.rangeClosed(1, groups).forEach(cluster::create);

@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Without its bound, each of these inputs would overflow the stack or the heap, or never end. */
+@Tag("integration")
 class AvroBoundsTest {
   private static final String LIST = record("Node", field("next", "['null','Node']"));
 

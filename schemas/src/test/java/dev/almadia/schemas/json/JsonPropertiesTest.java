@@ -16,6 +16,7 @@ import dev.almadia.schemas.ParsedSchema;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Seeded searches. {@code -Djson.seeds=N} makes them longer. */
@@ -31,6 +32,7 @@ class JsonPropertiesTest {
   }
 
   @Test
+  @Tag("integration")
   void anAcceptedChangeRefusesNoOldDocument() {
     List<String> documents =
         documents(new RandomSchemas(-1), 400).stream().map(JsonNode::toString).toList();
@@ -84,6 +86,7 @@ class JsonPropertiesTest {
   }
 
   @Test
+  @Tag("integration")
   void mutatedInputsAreAcceptedOrRefusedButNeverCrash() throws Exception {
     for (int seed = 0; seed < 2 * SEEDS; seed++) {
       RandomSchemas schemas = new RandomSchemas(seed);

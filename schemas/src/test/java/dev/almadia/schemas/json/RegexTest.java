@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RegexTest {
@@ -39,8 +40,18 @@ class RegexTest {
   }
 
   @Test
+  @Tag("integration")
   void countingChangesNoMatch() {
-    for (int seed = 0; seed < 500; seed++) {
+    compareMatches(500);
+  }
+
+  @Test
+  void countingChangesNoMatchForAFewSeeds() {
+    compareMatches(30);
+  }
+
+  private void compareMatches(int seeds) {
+    for (int seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed * 7_919L);
       String pattern = pattern(random, 4);
       Pattern twin = Pattern.compile(pattern);

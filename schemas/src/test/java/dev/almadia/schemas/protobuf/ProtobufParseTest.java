@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -137,6 +138,7 @@ class ProtobufParseTest {
   }
 
   @Test
+  @Tag("integration")
   void followsAThousandReferencesThatEachImportTheTwoBefore() throws Exception {
     Map<String, ParsedSchema> references =
         Map.of("0", Protos.proto3("message M0 {}"), "-1", Protos.proto3(""));

@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -94,6 +95,7 @@ class ObjectStoreContractTest {
   }
 
   @Test
+  @Tag("integration")
   void aListingHasAllPagesOfOneFolder() {
     List<String> names = new ArrayList<>();
     for (int number = 0; number < 1_005; number++) {

@@ -28,6 +28,7 @@ import java.util.NavigableSet;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,9 +39,21 @@ class ClusterControllerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7})
+  @Tag("integration")
   void whateverIsAskedForItSettlesOrSaysWhatItWaitsFor(int part) {
+    assertThat(settleRandomEvents(part * SEEDS_PER_CASE, SEEDS_PER_CASE))
+        .containsKeys("drain", "decommission", "move", "replication", "rebalance", "reseed");
+  }
+
+  @Test
+  void whateverIsAskedForItSettlesOrSaysWhatItWaitsForInAFewSeeds() {
+    assertThat(settleRandomEvents(0, 3)).isNotEmpty();
+  }
+
+  /** Returns how many operations of each kind have ended. */
+  private Map<String, Integer> settleRandomEvents(long firstSeed, int seeds) {
     Map<String, Integer> ended = new TreeMap<>();
-    for (long seed = part * SEEDS_PER_CASE; seed < (part + 1) * SEEDS_PER_CASE; seed++) {
+    for (long seed = firstSeed; seed < firstSeed + seeds; seed++) {
       ToyCluster cluster = new ToyCluster(seed, 3 + (int) (seed % 3));
       for (int i = 0; i < 400; i++) {
         if (cluster.random.nextInt(3) == 0) {
@@ -58,12 +71,12 @@ class ClusterControllerTest {
           .filter(operation -> operation.state() == OperationState.OPERATION_STATE_DONE)
           .forEach(operation -> ended.merge(operation.kind().apiName(), 1, Integer::sum));
     }
-    assertThat(ended)
-        .containsKeys("drain", "decommission", "move", "replication", "rebalance", "reseed");
+    return ended;
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3})
+  @Tag("integration")
   void aBrokerThatDiedForGoodIsDecommissionedWhereAMajorityIsLeft(int part) {
     int removed = 0;
     for (long seed = part * SEEDS_PER_CASE; seed < (part + 1) * SEEDS_PER_CASE; seed++) {

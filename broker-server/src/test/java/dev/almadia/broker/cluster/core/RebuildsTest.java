@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The replicas of a broker that stays down, in a model cluster. */
@@ -212,6 +213,7 @@ class RebuildsTest {
   }
 
   @Test
+  @Tag("integration")
   void whateverDiesAndReturnsEveryRebuildEndsAndAllReplicasAreThere() {
     int begun = 0;
     for (long seed = 0; seed < 20; seed++) {

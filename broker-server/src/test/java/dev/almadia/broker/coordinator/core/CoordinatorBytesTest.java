@@ -20,9 +20,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What Kafka clients add to a coordinator must leave its checkpoint small enough for a message. */
+@Tag("integration")
 class CoordinatorBytesTest {
   /** Each of these characters takes three bytes. */
   private static final String LONGEST_NOTE = "€".repeat(4_096);

@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -54,7 +56,8 @@ class RandomGroupsTest {
   private int accepted;
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+  @ValueSource(ints = {2, 3, 4, 5, 6, 7, 8})
+  @Tag("integration")
   void eachPartitionHasOneOwnerAndOnlyThatOneCommits(int seed) throws Exception {
     random = new Random(seed);
     for (int i = 0; i < COMMANDS; i++) {
@@ -71,6 +74,11 @@ class RandomGroupsTest {
       replicate(command, result);
     }
     assertThat(accepted).isGreaterThan(COMMANDS / 50);
+  }
+
+  @Test
+  void eachPartitionHasOneOwnerAndOnlyThatOneCommitsForOneSeed() throws Exception {
+    eachPartitionHasOneOwnerAndOnlyThatOneCommits(1);
   }
 
   private GroupCommand anyCommand() {

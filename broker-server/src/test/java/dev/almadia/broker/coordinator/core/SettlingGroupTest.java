@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -52,7 +54,8 @@ class SettlingGroupTest {
   private boolean isCalm;
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
+  @ValueSource(ints = {2, 3, 4, 5, 6, 7, 8, 9, 10})
+  @Tag("integration")
   void settlesWithEachPartitionOwned(int seed) {
     random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
@@ -65,6 +68,11 @@ class SettlingGroupTest {
       pass((int) (60_000 / STEP_MS));
       checkSettled();
     }
+  }
+
+  @Test
+  void settlesWithEachPartitionOwnedForOneSeed() {
+    settlesWithEachPartitionOwned(1);
   }
 
   private void happens(int what) {

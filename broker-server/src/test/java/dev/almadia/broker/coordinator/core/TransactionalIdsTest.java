@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.base.Strings;
 import dev.almadia.internal.v1.TransactionalIdRecord;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,6 +26,7 @@ class TransactionalIdsTest {
 
   @ParameterizedTest
   @CsvSource({"10,20000", "255,8226", "1024,2049"})
+  @Tag("integration")
   void aFloodOfIdsEvictsNeitherAnOpenNorARegularOne(int bytes, int kept) {
     use("open", false, 0);
     use("regular", true, 0);

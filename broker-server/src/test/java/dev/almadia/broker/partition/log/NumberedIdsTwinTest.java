@@ -25,6 +25,7 @@ import dev.almadia.v1.RecordSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -45,8 +46,18 @@ class NumberedIdsTwinTest {
   private record Copy(int producer, int first, ProducerWrite write, ProducedBatch records) {}
 
   @Test
+  @Tag("integration")
   void theLogHasEachBatchOnceAndWithoutKnownIds() throws Exception {
-    for (int seed = 0; seed < 300; seed++) {
+    search(300);
+  }
+
+  @Test
+  void theLogHasEachBatchOnceAndWithoutKnownIdsForAFewSeeds() throws Exception {
+    search(20);
+  }
+
+  private void search(int seeds) throws Exception {
+    for (int seed = 0; seed < seeds; seed++) {
       new Run(seed).run();
     }
   }

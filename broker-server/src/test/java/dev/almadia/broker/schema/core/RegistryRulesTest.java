@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RegistryRulesTest {
@@ -330,6 +331,7 @@ class RegistryRulesTest {
   }
 
   @Test
+  @Tag("integration")
   void aSchemaMayUseAThousandOthersAndNoMore() {
     id("s0", record("T0", "\"int\""));
     for (int i = 1; i <= SchemaLimits.REFERENCES; i++) {
@@ -514,8 +516,18 @@ class RegistryRulesTest {
   }
 
   @Test
+  @Tag("integration")
   void afterRandomChangesNoIdNamesTwoSchemasAndACompactedLogGivesTheSameRegistry() {
-    for (int seed = 0; seed < 30; seed++) {
+    checkRandomChanges(30);
+  }
+
+  @Test
+  void afterRandomChangesNoIdNamesTwoSchemasAndACompactedLogGivesTheSameRegistryForAFewSeeds() {
+    checkRandomChanges(3);
+  }
+
+  private void checkRandomChanges(int seeds) {
+    for (int seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed);
       registry = Registry.EMPTY;
       log.clear();

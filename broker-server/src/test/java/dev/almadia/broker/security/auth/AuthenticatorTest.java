@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -144,6 +145,7 @@ class AuthenticatorTest {
   }
 
   @Test
+  @Tag("integration")
   void onlyFourAlgorithmsAreAccepted(@TempDir Path directory) throws Exception {
     JWK p256 = TestJwts.key("a");
     JWK p384 = new ECKeyGenerator(Curve.P_384).generate();

@@ -28,10 +28,12 @@ import java.util.Map;
 import javax.net.ssl.SSLException;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The certificate files that a broker accepts, at its start and when they change. */
+@Tag("integration")
 class BrokerTlsTest {
   @TempDir Path folder;
   private TestCertificates ca;

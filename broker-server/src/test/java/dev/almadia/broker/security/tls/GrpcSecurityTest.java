@@ -55,12 +55,14 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Real connections to the gRPC ports. It also pins the internal types of grpc-netty that they use.
  */
+@Tag("integration")
 class GrpcSecurityTest {
   private static final BrokerNames NAMES = new BrokerNames(SecurityConfig.NONE.brokerNames());
   private static final ChannelCredentials PLAIN = InsecureChannelCredentials.create();

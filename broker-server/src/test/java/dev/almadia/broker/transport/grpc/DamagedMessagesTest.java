@@ -47,12 +47,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Calls between two brokers over a real connection on which bits flip. */
+@Tag("integration")
 class DamagedMessagesTest {
   private static final AskClusterRequest REQUEST =
       AskClusterRequest.newBuilder().setBrokerId(1).setIncarnation("me").build();

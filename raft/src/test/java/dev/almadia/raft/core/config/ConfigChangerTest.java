@@ -9,6 +9,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The steps against a twin that tries every subset of replicas. */
@@ -17,6 +18,7 @@ class ConfigChangerTest {
   private static final IntPredicate ALL = replica -> true;
 
   @Test
+  @Tag("integration")
   void whatMayFollowASimpleConfigurationAlwaysMeetsIt() {
     forRandom(
         2_000,

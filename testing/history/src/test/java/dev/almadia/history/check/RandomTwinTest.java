@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,14 +22,25 @@ class RandomTwinTest {
   private static final int STEPS = 300;
 
   @Test
+  @Tag("integration")
   void findsNothingInACorrectHistory() {
-    for (int seed = 0; seed < SEEDS; seed++) {
+    checkCorrectHistories(SEEDS);
+  }
+
+  @Test
+  void findsNothingInACorrectHistoryForAFewSeeds() {
+    checkCorrectHistories(20);
+  }
+
+  private void checkCorrectHistories(int seeds) {
+    for (int seed = 0; seed < seeds; seed++) {
       assertThat(Checks.all().check(ReferenceRun.of(seed, STEPS))).as("seed %d", seed).isEmpty();
     }
   }
 
   @ParameterizedTest
   @EnumSource
+  @Tag("integration")
   void findsOneLie(Mutation mutation) {
     int told = 0;
     for (int seed = 0; seed < SEEDS; seed++) {

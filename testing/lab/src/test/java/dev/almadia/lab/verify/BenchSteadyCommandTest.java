@@ -9,9 +9,11 @@ import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.FakeCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@code almadia bench steady} against a fake cluster. */
+@Tag("integration")
 class BenchSteadyCommandTest {
   private FakeCluster cluster;
   private Cli cli;

@@ -10,12 +10,14 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A seed must mean the same everywhere: nothing that a simulation runs may ask a real clock, draw a
  * number of its own, or start a thread. Package {@code run} is outside: it runs simulations.
  */
+@Tag("integration")
 class DeterminismRulesTest {
   private static final JavaClasses MAIN =
       new ClassFileImporter()

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -213,9 +214,15 @@ class PartitionProducersTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @ValueSource(longs = {2, 3, 4, 5, 6, 7, 8})
+  @Tag("integration")
   void agreesWithTheTwin(long seed) {
     new RandomProducers(seed).run(6_000);
+  }
+
+  @Test
+  void agreesWithTheTwinForOneSeed() {
+    agreesWithTheTwin(1);
   }
 
   /** A replica that leads in some terms and follows in others; entries are lost with its role. */

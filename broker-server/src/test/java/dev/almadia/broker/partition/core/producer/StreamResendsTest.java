@@ -10,6 +10,8 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -194,7 +196,8 @@ class StreamResendsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @ValueSource(longs = {2, 3, 4, 5, 6})
+  @Tag("integration")
   void whoBeginsAtOrBeforeTheFirstThatWasNotAcknowledgedIsNeverRefused(long seed) {
     start(seed);
     for (int round = 0; round < 60; round++) {
@@ -207,8 +210,14 @@ class StreamResendsTest {
     assertThat(acknowledged).isGreaterThan(300);
   }
 
+  @Test
+  void whoBeginsAtOrBeforeTheFirstThatWasNotAcknowledgedIsNeverRefusedForOneSeed() {
+    whoBeginsAtOrBeforeTheFirstThatWasNotAcknowledgedIsNeverRefused(1);
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @ValueSource(longs = {2, 3, 4, 5, 6})
+  @Tag("integration")
   void whoLeavesSomeOutMayBeRefusedLaterButHearsNothingWrong(long seed) {
     start(seed);
     for (int round = 0; round < 80; round++) {
@@ -220,6 +229,11 @@ class StreamResendsTest {
     }
     assertThat(refusals).isGreaterThan(10);
     assertThat(duplicates).isGreaterThan(30);
+  }
+
+  @Test
+  void whoLeavesSomeOutMayBeRefusedLaterButHearsNothingWrongForOneSeed() {
+    whoLeavesSomeOutMayBeRefusedLaterButHearsNothingWrong(1);
   }
 
   /** Some batches in calls of their own, in any order. */

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +36,7 @@ class CompressedBatchTest {
   private static final long LIMIT = 1 << 20;
 
   @Test
+  @Tag("integration")
   void aSetInPiecesGivesWhatItGivesAsAWhole() {
     Random random = new Random(1);
     int sound = 0;
@@ -200,6 +202,7 @@ class CompressedBatchTest {
   /** 256 MiB of zeros whose claim is small, in this JVM of 1 GiB: refused at what was claimed. */
   @ParameterizedTest
   @EnumSource(names = {"CODEC_GZIP", "CODEC_LZ4", "CODEC_ZSTD"})
+  @Tag("integration")
   void aBombCostsNoMoreThanItClaims(Codec codec) {
     byte[] zeros = new byte[256 << 20];
     byte[] bomb = Codecs.compress(codec, zeros, 0, zeros.length);
@@ -225,6 +228,7 @@ class CompressedBatchTest {
   }
 
   @Test
+  @Tag("integration")
   void randomChangesOfTheMessageNeverBreakTheCheck() {
     Random random = new Random(6);
     int taken = 0;

@@ -17,6 +17,7 @@ import dev.almadia.v1.TopicConfig;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,7 +34,8 @@ class RecordSetScannerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {11, 12, 13, 14, 15, 16})
+  @ValueSource(longs = {12, 13, 14, 15, 16})
+  @Tag("integration")
   void neverTakesWhatTheParserRefuses(long seed) throws Exception {
     Random random = new Random(seed);
     int taken = 0;
@@ -49,6 +51,11 @@ class RecordSetScannerTest {
     }
     assertThat(taken).isGreaterThan(1000);
     assertThat(refused).isGreaterThan(1000);
+  }
+
+  @Test
+  void neverTakesWhatTheParserRefusesForOneSeed() throws Exception {
+    neverTakesWhatTheParserRefuses(11);
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -284,7 +285,8 @@ class PartitionRecordIdsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  @ValueSource(longs = {2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  @Tag("integration")
   void randomLogsGiveWhatTheTwinSays(long seed) {
     Run run = new Run(seed);
     for (int step = 0; step < 3_000; step++) {
@@ -293,6 +295,11 @@ class PartitionRecordIdsTest {
     assertThat(run.appends).isGreaterThan(300);
     assertThat(run.known).isGreaterThan(100);
     assertThat(run.full).isGreaterThan(5);
+  }
+
+  @Test
+  void randomLogsGiveWhatTheTwinSaysForOneSeed() {
+    randomLogsGiveWhatTheTwinSays(1);
   }
 
   /** One replica that leads now and then, and the log as it becomes. */
@@ -450,7 +457,8 @@ class PartitionRecordIdsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @ValueSource(longs = {2, 3})
+  @Tag("integration")
   void theRingFindsTheNewestOfEachThroughGrowthWrapAndShrinking(long seed) {
     Random random = new Random(seed);
     IdRing ring = new IdRing();
@@ -488,5 +496,10 @@ class PartitionRecordIdsTest {
       long at = time - random.nextInt(100);
       assertThat(ring.countUpTo(at)).isEqualTo((int) all.stream().filter(x -> x[3] <= at).count());
     }
+  }
+
+  @Test
+  void theRingFindsTheNewestOfEachThroughGrowthWrapAndShrinkingForOneSeed() {
+    theRingFindsTheNewestOfEachThroughGrowthWrapAndShrinking(1);
   }
 }

@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -134,6 +135,7 @@ class SegmentFormatTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 150, 50_000})
+  @Tag("integration")
   void onlyAnIndexWithoutChecksumNeedsTheWholeFileForItsCheck(int batches) {
     Made older = make(new Random(batches), 0, batches, 600, false);
     Made newer = make(new Random(batches), 0, batches, 600, true);
@@ -159,6 +161,7 @@ class SegmentFormatTest {
   }
 
   @Test
+  @Tag("integration")
   void aDamagedInnerBlockOrPageIsNotTakenForADamagedIndex() {
     Made made = make(new Random(1), 0, 60, 600);
     SegmentIndex index = made.reader().index();
@@ -279,10 +282,21 @@ class SegmentFormatTest {
   /** A restore or a shorter pass sees only the first segments. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("integration")
   void noPrefixOfTheSegmentsGetsADeletedValueBack(boolean isFirstLost) {
+    checkPrefixes(isFirstLost, 5_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void noPrefixOfTheSegmentsGetsADeletedValueBackForAFewSeeds(boolean isFirstLost) {
+    checkPrefixes(isFirstLost, 200);
+  }
+
+  private void checkPrefixes(boolean isFirstLost, int seeds) {
     int lost = isFirstLost ? 1 : 0;
     var pass = new PassPlan(List.of(), false, 0, 0, !isFirstLost);
-    for (int seed = 0; seed < 5_000; seed++) {
+    for (int seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed);
       List<Made> segments =
           IntStream.range(0, 3).mapToObj(number -> make(random, 100L * number, 1, 25)).toList();
