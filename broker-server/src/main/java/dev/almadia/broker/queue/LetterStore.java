@@ -18,6 +18,7 @@ import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.codec.text.LetterHeaders;
 import dev.almadia.codec.text.RedriveCursor;
@@ -209,7 +210,7 @@ final class LetterStore {
                 broker
                     .readPool()
                     .supply(() -> parse(log, request, fetched.response()))
-                    .whenComplete((parsed, thrown) -> fetched.lease().release()))
+                    .whenComplete(Cleanup.of((parsed, thrown) -> fetched.lease().release())))
         .exceptionallyCompose(
             thrown ->
                 Async.errorOf(thrown).reason() != ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE

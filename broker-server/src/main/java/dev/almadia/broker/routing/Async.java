@@ -111,8 +111,7 @@ public final class Async {
    * The answer of a future, or the fallback if it fails. Only an expected failure is hidden; a
    * defect is reported.
    */
-  public static <T extends @Nullable Object> CompletableFuture<T> orElse(
-      CompletableFuture<T> future, T fallback) {
+  public static <T> CompletableFuture<T> orElse(CompletableFuture<T> future, @Nullable T fallback) {
     return future.exceptionally(
         thrown -> {
           Defects.current().report(STEP, thrown);

@@ -14,6 +14,7 @@ import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.partition.log.ProduceMeters;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -107,12 +108,17 @@ public final class ProduceHandler {
     long takenNanos = broker.nanoTime();
     return work.get()
         .whenComplete(
-            (answer, thrown) -> {
-              budget.giveBack(ByteBudget.accountKey(call), bytes);
-              if (thrown == null && call.hop() != Hop.FORWARDED) {
-                broker.measurements().latencies().produce().record(broker.nanoTime() - takenNanos);
-              }
-            });
+            Cleanup.of(
+                (answer, thrown) -> {
+                  budget.giveBack(ByteBudget.accountKey(call), bytes);
+                  if (thrown == null && call.hop() != Hop.FORWARDED) {
+                    broker
+                        .measurements()
+                        .latencies()
+                        .produce()
+                        .record(broker.nanoTime() - takenNanos);
+                  }
+                }));
   }
 
   private CompletableFuture<ProduceResponse> produce(
