@@ -135,7 +135,7 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
     cluster.demand_kind()
     if kind.has_segments:
         copy_backup(cluster)
-    try:
+    with cluster:
         found = start_and_look(cluster, held)
         demand(not (wrong := list(differences(expected, found, ""))), f"{len(wrong)} differences: {'; '.join(wrong[:5])}")
         demand(all(found[part].keys() == expected[part].keys() for part in ("topics", "groups")), "there is more than was stored")
@@ -161,8 +161,6 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
         demand(max(cluster.formats()) <= release.newest_format, f"the release cannot open the directories again: {cluster.formats()}")
         cluster.launch()
         removed = demand_compactable(cluster)
-    finally:
-        cluster.stop()
     count = sum(len(topic["records"]) for topic in expected["topics"].values())
     formats = " and ".join(map(str, sorted(kind.formats)))
     return (f"format {formats}: {count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups "
