@@ -106,16 +106,18 @@
               <target>
                 <delete dir="${project.build.directory}/node"/>
                 <mkdir dir="${project.build.directory}/node"/>
-                <exec executable="${project.basedir}/../clients/build" failifexecutionfails="false" resultproperty="node.result"
-                      output="${project.build.directory}/node.log">
-                  <arg value="--pack"/>
+                <!-- Ant would print a line of its own for an exit code other than 0. -->
+                <exec executable="sh" failifexecutionfails="false" output="${project.build.directory}/node.log">
+                  <arg value="-c"/>
+                  <arg value='"$0" --pack "$1" || true'/>
+                  <arg value="${project.basedir}/../clients/build"/>
                   <arg value="${project.build.directory}/node"/>
                 </exec>
                 <!-- Level error is the one that `mvn -q` shows. It does not fail the build. -->
                 <condition property="node.isLeftOut">
-                  <not>
-                    <equals arg1="${node.result}" arg2="0"/>
-                  </not>
+                  <resourcecount count="0">
+                    <fileset dir="${project.build.directory}/node" includes="*.tgz"/>
+                  </resourcecount>
                 </condition>
                 <echo xmlns:if="ant:if" if:set="node.isLeftOut" level="error"
                       message="The archive is built without the Node package, which needs bash, npm, protoc and Python; see deploy/target/node.log"/>
