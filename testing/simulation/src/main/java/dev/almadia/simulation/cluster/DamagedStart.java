@@ -28,6 +28,10 @@ public final class DamagedStart {
 
   private final SimCluster cluster;
   private final SimBroker machine;
+
+  /** The damaged disk. Another fault may take it out meanwhile, and bring it back later. */
+  private final SimDisk disk;
+
   private final SimProcess process;
   private final SetAsideDecision decision;
   private final List<ManagedChannel> channels = new ArrayList<>();
@@ -36,6 +40,7 @@ public final class DamagedStart {
   private DamagedStart(SimCluster cluster, SimBroker machine) {
     this.cluster = cluster;
     this.machine = machine;
+    this.disk = machine.disk();
     this.process = cluster.newClient();
     this.decision =
         new SetAsideDecision(machine.id(), machine.disk().clusterId(), "/simulated", TURNS_MIN);
@@ -71,7 +76,7 @@ public final class DamagedStart {
   private void turn(int turn) {
     decision.hear(answers);
     answers.clear();
-    if (decision.maySetAside() || turn == TURNS_MAX || !machine.disk().isLogDamaged()) {
+    if (decision.maySetAside() || turn == TURNS_MAX || !isOnDamagedDisk()) {
       end();
       return;
     }
@@ -94,14 +99,18 @@ public final class DamagedStart {
     var unused = process.afterMillis(TURN_MILLIS, () -> turn(turn + 1));
   }
 
+  private boolean isOnDamagedDisk() {
+    return disk.equals(machine.disk()) && disk.isLogDamaged();
+  }
+
   private void end() {
     channels.forEach(ManagedChannel::shutdownNow);
-    if (decision.maySetAside() && machine.disk().isLogDamaged()) {
+    if (decision.maySetAside() && isOnDamagedDisk()) {
       cluster.world().trace().add(machine.id(), "sets its data aside");
-      machine.disk().wipe();
+      disk.wipe();
     } else {
       cluster.world().trace().note(machine.id(), "keeps its data:", decision.advice());
-      machine.disk().mendLog();
+      disk.mendLog();
     }
   }
 
