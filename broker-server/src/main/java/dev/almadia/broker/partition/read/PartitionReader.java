@@ -244,8 +244,12 @@ public final class PartitionReader {
           .thenCompose(
               end -> {
                 long neededOffset = Math.max(end.endOffset(), spec.getMinOffset());
-                long freshMs = (stalenessNanosMax() - ageNanos(end)) / NANOS_PER_MS;
-                Deadline until = waitUntil.minimum(broker.deadlineAfter(freshMs));
+                // Not rounded: a wait that ended while this end offset is still cached would
+                // begin again with it at once, until the stack is full.
+                long freshNanos = stalenessNanosMax() - ageNanos(end);
+                Deadline until =
+                    waitUntil.minimum(
+                        Deadline.after(freshNanos, TimeUnit.NANOSECONDS, broker.ticker()));
                 return readLocal(
                         raftGroupId,
                         until,

@@ -41,6 +41,7 @@ import dev.almadia.v1.ProduceStreamOpen;
 import dev.almadia.v1.ProduceStreamRequest;
 import dev.almadia.v1.ProduceStreamResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.ReadConsistency;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
@@ -120,6 +121,33 @@ class FoundBugsTest {
 
       assertThat(got).last().asString().contains("DEADLINE_EXCEEDED");
     }
+  }
+
+  /** In its last millisecond, each wait was over at once, and the next one began within it. */
+  @Test
+  void aFollowerWaitsThroughTheLastMillisecondOfItsLeadersEndOffset() {
+    create(1, 3);
+    rests();
+    int follower = leadsFirst(1) ? 2 : 1;
+    List<Object> got = new ArrayList<>();
+
+    ConsumerServiceGrpc.newStub(cluster.channel(client, follower))
+        .fetch(
+            FetchRequest.newBuilder()
+                .setTopic(NAME)
+                .setPosition(Position.newBuilder().setOffset(0))
+                .setConsistency(ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS)
+                .setMaxStalenessMs(100)
+                .setMaxWaitMs(4_050)
+                .build(),
+            answersIn(got));
+    cluster.runFor(5_000);
+
+    assertThat(cluster.world().violations().first()).isNull();
+    assertThat(got)
+        .singleElement()
+        .isInstanceOfSatisfying(
+            FetchResponse.class, answer -> assertThat(answer.getServedBy()).isEqualTo(follower));
   }
 
   @Test
