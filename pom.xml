@@ -110,6 +110,8 @@
     </test.junit.settings>
     <!-- Surefire runs the unit tests, and leaves the tests with this tag to Failsafe. -->
     <test.excluded.tag>integration</test.excluded.tag>
+    <!-- Unit tests provoke errors, whose log lines would look like failures of the build. -->
+    <test.output.to.file>true</test.output.to.file>
     <!-- Failsafe itself ignores -DskipTests. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
@@ -424,6 +426,7 @@
             <properties>
               <configurationParameters>${test.junit.settings}</configurationParameters>
             </properties>
+            <redirectTestOutputToFile>${test.output.to.file}</redirectTestOutputToFile>
             <excludedGroups>${test.excluded.tag}</excludedGroups>
             <systemPropertyVariables>
               <!-- The cluster rigs refuse to start while their tag is excluded. -->
@@ -633,6 +636,7 @@
       </activation>
       <properties>
         <test.excluded.tag/>
+        <test.output.to.file>false</test.output.to.file>
         <skipITs>true</skipITs>
       </properties>
     </profile>
