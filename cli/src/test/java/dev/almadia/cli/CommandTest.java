@@ -311,6 +311,7 @@ class CommandTest {
   }
 
   @Test
+  @Tag("integration")
   void benchesReportFigures() {
     Run produce =
         run(

@@ -19,6 +19,7 @@ import dev.almadia.v1.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -63,6 +64,7 @@ class GroupPagingTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 7, 1_000, 10_000})
+  @Tag("integration")
   void allPagesOfAGroupTogetherAreTheGroupAndEachFitsIntoAMessage(int size) {
     Group group = size == 1 ? GROUP.toBuilder().clearPartitions().build() : GROUP;
     List<GroupMember> members = new ArrayList<>();

@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.v1.LagSummary;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ListedLagsTest {
@@ -21,6 +22,7 @@ class ListedLagsTest {
   }
 
   @Test
+  @Tag("integration")
   void aFullCoordinatorWithTheLongestNamesFitsIntoOneMessage() {
     for (int i = 0; i < FrozenLimits.GROUPS_OF_COORDINATOR_MAX; i++) {
       add(Strings.padStart("" + i, GroupNames.BYTES_MAX, 'g'), i);

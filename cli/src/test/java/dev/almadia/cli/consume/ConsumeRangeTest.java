@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the records that each range of {@code consume} selects. */
@@ -56,6 +57,7 @@ class ConsumeRangeTest {
   }
 
   @Test
+  @Tag("integration")
   void aRangeOfTimesHasAllRecordsOfThatTimeInWhateverOrderTheyCame() {
     produceAt("10:00", "11:01", "09:59", "10:07", "23:00", "10:59", "11:00");
     assertThat(consume(hour("10:00", "11:00"))).containsExactly("10:00", "10:07", "10:59");

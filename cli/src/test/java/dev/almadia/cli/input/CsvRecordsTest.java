@@ -15,6 +15,7 @@ import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -154,6 +155,7 @@ class CsvRecordsTest {
 
   /** A quote that is never closed would take the rest of any file for one cell. */
   @Test
+  @Tag("integration")
   void anEndlessCellDoesNotFillTheMemory() {
     InputStream endless = RecordInputTest.endless("id,name\n1,\"");
     assertThatThrownBy(() -> read(csv(endless, null, null)))

@@ -25,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,6 +74,7 @@ class LoginTest implements Issuer.User {
   }
 
   @Test
+  @Tag("integration")
   void endsIfTheUserRefusesOrNeverConfirms() {
     assertThatThrownBy(() -> logIn(error("access_denied"))).hasMessageContaining("access_denied");
     assertThatThrownBy(() -> logIn(error("slow_down")))
@@ -139,6 +141,7 @@ class LoginTest implements Issuer.User {
   }
 
   @Test
+  @Tag("integration")
   void commandsNeedTheLoginOfTheirProfile() throws Exception {
     try (FakeCluster cluster = new FakeCluster()) {
       Cli cli = new Cli(cluster);

@@ -27,6 +27,7 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -162,6 +163,7 @@ class BatchTwinTest {
 
   @ParameterizedTest
   @EnumSource(names = {"NONE", "SNAPPY", "ZSTD"})
+  @Tag("integration")
   void oversizedRecordsAndBombsAreTooLarge(CompressionType codec) {
     Record large = Record.newBuilder().setValue(ByteString.copyFrom(new byte[1_000_000])).build();
     Record oversized = large.toBuilder().setKey(ByteString.copyFrom(new byte[50_000])).build();
@@ -174,6 +176,7 @@ class BatchTwinTest {
 
   @ParameterizedTest
   @EnumSource(CompressionType.class)
+  @Tag("integration")
   void damagedBatchPassesOnlyIfKafkaReadsTheSameRecords(CompressionType codec) throws Exception {
     Record record =
         Record.newBuilder()

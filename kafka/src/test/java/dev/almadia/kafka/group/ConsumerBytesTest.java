@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ConsumerBytesTest {
@@ -32,6 +33,7 @@ class ConsumerBytesTest {
   }
 
   @Test
+  @Tag("integration")
   void allAssignmentsOfARequestShareOneLimit() {
     int topics = 200_000;
     byte[] repeated = ByteBuffer.allocate(10 + 6 * topics).putInt(Short.BYTES, topics).array();

@@ -29,6 +29,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Kafka's own classes write random logs, and read what the mirror makes of them. */
@@ -204,6 +205,7 @@ class MirrorEntriesTest {
 
   /** Most damage gets a fitting CRC, so that it reaches the later checks. */
   @Test
+  @Tag("integration")
   void aDamagedAnswerGivesOnlyEntriesThatKafkaCanRead() throws Exception {
     int refused = 0;
     for (int seed = 0; seed < 3_000; seed++) {

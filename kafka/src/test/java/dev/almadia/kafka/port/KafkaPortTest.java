@@ -54,6 +54,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -337,6 +338,7 @@ class KafkaPortTest {
   }
 
   @Test
+  @Tag("integration")
   void closesIdleConnections() throws IOException {
     start(new PortLimits(2, 0, MIB, 5, 3));
     assertThat(connect().isClosedByBroker()).isTrue();

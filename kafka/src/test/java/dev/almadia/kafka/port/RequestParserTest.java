@@ -23,6 +23,7 @@ import org.apache.kafka.common.protocol.types.TaggedFields;
 import org.apache.kafka.common.protocol.types.Type;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -69,6 +70,7 @@ class RequestParserTest {
   }
 
   @Test
+  @Tag("integration")
   void aPauseOfTheThreadRefusesNoLargeRequest() {
     var request = new DeleteGroupsRequestData().setGroupsNames(Collections.nCopies(10_000, "g"));
     byte[] frame =

@@ -14,6 +14,7 @@ import dev.almadia.schemas.SchemaLimits;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class JsonCompatibilityTest {
@@ -261,6 +262,7 @@ class JsonCompatibilityTest {
   }
 
   @Test
+  @Tag("integration")
   void taggedUnionsGainAlternativesAndProperties() {
     for (String keyword : List.of("oneOf", "anyOf")) {
       String union =
@@ -290,6 +292,7 @@ class JsonCompatibilityTest {
   }
 
   @Test
+  @Tag("integration")
   void eachConflictIsNamedUpToTheLimit() {
     String before =
         closed(ID + ",'state':{'enum':['a','b']},'tags':{'items':{'maxLength':9}},'old':{}");

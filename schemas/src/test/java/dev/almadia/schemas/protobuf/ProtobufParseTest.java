@@ -221,6 +221,7 @@ class ProtobufParseTest {
   }
 
   @Test
+  @Tag("integration")
   void aMutatedTextOrDescriptorIsRefusedOrSurvivesItsPrint() throws Exception {
     Map<String, ParsedSchema> references =
         Map.of("options.proto", Protos.parse(Protos.resource("options.proto")));

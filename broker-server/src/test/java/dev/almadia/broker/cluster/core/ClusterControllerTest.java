@@ -106,6 +106,7 @@ class ClusterControllerTest {
   }
 
   @Test
+  @Tag("integration")
   void aDecommissionWhoseDestinationDiesChoosesAnother() {
     int replaced = 0;
     for (long seed = 0; seed < SEEDS_PER_CASE; seed++) {

@@ -20,6 +20,7 @@ import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.PauseDeliveries;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Deadlines and topics, with a toy clock. */
@@ -67,6 +68,7 @@ class GroupReconcilerTest {
   }
 
   @Test
+  @Tag("integration")
   void aGrowthBeyondTheLimitTakesNothingAwayAndIsReported() {
     int limit = FrozenLimits.PARTITIONS_OF_GROUP_MAX;
     image = Images.with(Images.with(image, "orders-2", limit / 2, 1), "orders-3", limit / 2 - 6, 1);

@@ -36,6 +36,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -258,6 +259,7 @@ class KafkaCoordinatorTest {
   }
 
   @Test
+  @Tag("integration")
   void aNewcomerThatDoesNotFitBesideTheOffsetsStartsNoRebalance() {
     startGeneration("a");
     call(sync("a"));
@@ -303,6 +305,7 @@ class KafkaCoordinatorTest {
   }
 
   @Test
+  @Tag("integration")
   void theResultsOfAShardTurnOfTheSmallestOffsetsAreKept() {
     applyCommit("", -1);
     var offsets =

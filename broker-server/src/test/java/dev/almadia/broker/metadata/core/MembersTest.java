@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -61,6 +62,7 @@ class MembersTest {
   /** The twin writes down what each broker's disk holds, and which lives there have been. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @Tag("integration")
   void aLifeIsNeverGivenTwiceAndWhatIsLostNeverComesBack(long seed) {
     Random random = new Random(seed);
     Members members = Members.first(List.of(1, 2, 3));

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -83,6 +84,7 @@ class AccessRulesTest {
 
   /** SYSTEM passes every check. A new user must not act on a client's request with it. */
   @Test
+  @Tag("integration")
   void onlyTheBrokersOwnWorkRunsAsSystem() throws IOException {
     Pattern use =
         Pattern.compile("(Caller|ForwardedCallers)\\.SYSTEM\\b(?!})|(?<!= Caller\\.)Kind\\.SYSTEM");

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The shortest fault schedule. */
@@ -52,6 +53,7 @@ class ShrinkerTest {
   }
 
   @Test
+  @Tag("integration")
   void findsExactlyTheFaultsThatAreNeeded() {
     for (long seed = 7; seed < 1_000; seed += 10) {
       Shrunk shrunk = shrink(new ToyRunner(), seed);

@@ -11,6 +11,7 @@ import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.run.RunSpec;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ScenariosTest {
@@ -22,6 +23,7 @@ class ScenariosTest {
   }
 
   @Test
+  @Tag("integration")
   void eachSeedOfEachScenarioHasAPlanOfItsKinds() {
     for (Scenario scenario : Scenarios.all()) {
       List<String> kinds = scenario.kinds().stream().map(kind -> kind.name()).toList();

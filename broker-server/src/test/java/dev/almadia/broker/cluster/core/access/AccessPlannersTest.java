@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class AccessPlannersTest {
@@ -112,6 +113,7 @@ class AccessPlannersTest {
   }
 
   @Test
+  @Tag("integration")
   void limitsBindingsAndPatterns() {
     String[] names =
         IntStream.range(0, BindingPlanner.PATTERNS_OF_BINDING_MAX)

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class AccessImageTest {
@@ -66,6 +67,7 @@ class AccessImageTest {
   }
 
   @Test
+  @Tag("integration")
   void patternsAgreeWithAGlobOnAnyName() {
     for (int i = 0; i < 20_000; i++) {
       List<String> patterns =

@@ -55,6 +55,7 @@ class CompressedBatchTest {
   }
 
   @Test
+  @Tag("integration")
   void largeRecordsInPiecesGiveWhatTheyGiveAsAWhole() {
     Random random = new Random(2);
     for (int round = 0; round < 30; round++) {
@@ -89,6 +90,7 @@ class CompressedBatchTest {
   }
 
   @Test
+  @Tag("integration")
   void aCompressedBatchIsTakenOrRefusedAsItsPlainTwin() {
     Random random = new Random(3);
     int refused = 0;
@@ -293,6 +295,7 @@ class CompressedBatchTest {
 
   @ParameterizedTest
   @EnumSource(names = {"CODEC_GZIP", "CODEC_LZ4", "CODEC_ZSTD"})
+  @Tag("integration")
   void partsByKeyAreCompressedAnewAndLoseNothing(Codec codec) throws Exception {
     Random random = new Random(8);
     for (int round = 0; round < 100; round++) {

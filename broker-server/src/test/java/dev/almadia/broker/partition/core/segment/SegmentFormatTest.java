@@ -148,6 +148,7 @@ class SegmentFormatTest {
 
   @ParameterizedTest
   @CsvSource({"0,false", "1,false", "60,false", "0,true", "1,true", "60,true"})
+  @Tag("integration")
   void aSummaryRefusesEveryFlippedBitOfTheIndex(int batches, boolean hasIndexChecksum) {
     Made made = make(new Random(1), 0, batches, 600, hasIndexChecksum);
     int indexStart = made.file.length - made.segment.getIndexBytes();

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Seeded histories of a {@link ModelPartition}. */
@@ -52,6 +53,7 @@ class SegmentPlannerProgressTest {
   }
 
   @Test
+  @Tag("integration")
   void neitherRollsNorPassesStarveWhileWritersAreFaster() {
     forSeeds(
         50,

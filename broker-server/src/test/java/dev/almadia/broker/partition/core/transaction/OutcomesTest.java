@@ -10,6 +10,7 @@ import dev.almadia.v1.TransactionState;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OutcomesTest {
@@ -58,6 +59,7 @@ class OutcomesTest {
   }
 
   @Test
+  @Tag("integration")
   void aFullLogForgetsOnlyWhatIsPastItsDeadline() {
     for (int i = 1; i <= FrozenLimits.OUTCOMES_MAX; i++) {
       outcomes.commit(due(i), 7);
