@@ -223,7 +223,7 @@ final class UnsafeRecovery {
                 forcePartitions(plan, report)
                     .thenCompose(
                         ok ->
-                            Async.within(
+                            Async.waitAtMost(
                                 context, finish(plan, call, report, operationId), ANSWER_MS, Ok.OK))
                     .thenCompose(ok -> collector.gather())
                     .thenApply(
@@ -266,7 +266,7 @@ final class UnsafeRecovery {
     return forced
         .forceAll(Objects.requireNonNull(byKind.get(true)), unless)
         .thenAccept(problems::putAll)
-        .thenCompose(done -> Async.within(context, rewinds.run(others).copy(), REWIND_MS, Ok.OK))
+        .thenCompose(done -> Async.waitAtMost(context, rewinds.run(others), REWIND_MS, Ok.OK))
         .thenCompose(ok -> forced.forceAll(others, unless))
         .thenAccept(problems::putAll)
         .thenApply(
@@ -293,9 +293,7 @@ final class UnsafeRecovery {
             ok ->
                 report.hasFailures() && Features.isUsed(Feature.DISK_RECOVERY, plan.disks().image())
                     ? records.fail(operationId, report.failures())
-                    : CompletableFuture.completedFuture(ok))
-        // The caller's timeout completes this future, which must not skip the step above.
-        .copy();
+                    : CompletableFuture.completedFuture(ok));
   }
 
   /** The id is 0 if the feature level allows no operation. The recovery is over then. */

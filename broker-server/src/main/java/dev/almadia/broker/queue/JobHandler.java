@@ -130,7 +130,7 @@ final class JobHandler {
       RetryBudget budget =
           RetryBudget.of(broker, call.deadline(), until.timeRemaining(TimeUnit.MILLISECONDS));
       Async.whenDone(
-          Async.within(
+          Async.waitAtMost(
               broker,
               Async.decided(calls.call(part.build(), budget, Retryable::isForRepeatable)),
               SILENCE_MS,

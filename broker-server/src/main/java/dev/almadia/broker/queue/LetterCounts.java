@@ -83,8 +83,8 @@ final class LetterCounts {
     if (group.getConfig().getDeadLetterTopic().isEmpty() || group.getQueuesCount() == 0) {
       return CompletableFuture.completedFuture(Decision.accept(Map.of()));
     }
-    return Async.within(
-        broker, counterOf(group.getGroup()).ask(group).copy(), WAIT_MS, Decision.refuse(tooMuch()));
+    return Async.waitAtMost(
+        broker, counterOf(group.getGroup()).ask(group), WAIT_MS, Decision.refuse(tooMuch()));
   }
 
   private static BrokerError tooMuch() {

@@ -173,7 +173,19 @@ public final class Async {
     return last.thenApply(done -> Ok.OK);
   }
 
-  /** Completes a future with a fallback if it takes longer than this, and returns it. */
+  /**
+   * The outcome of some work, or a fallback if it takes longer than this. The work goes on, and a
+   * later defect in it is reported.
+   */
+  public static <T> CompletableFuture<T> waitAtMost(
+      BrokerContext broker, CompletableFuture<T> work, long waitMs, T fallback) {
+    return within(broker, watched(work).copy(), waitMs, fallback);
+  }
+
+  /**
+   * Completes a waiter's own future with a fallback if it takes longer than this, and returns it.
+   * On a chain of steps, that would skip the last one and hide a failure; use {@link #waitAtMost}.
+   */
   public static <T> CompletableFuture<T> within(
       BrokerContext broker, CompletableFuture<T> future, long waitMs, T fallback) {
     if (waitMs <= 0 || future.isDone()) {

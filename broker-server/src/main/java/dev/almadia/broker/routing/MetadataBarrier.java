@@ -101,7 +101,7 @@ public final class MetadataBarrier {
             // The callers must not go on in the shard's thread.
             .thenApplyAsync(
                 isApplied -> isApplied ? Outcome.PASSED : Outcome.FAILED, Async.timer(broker));
-    return Async.within(broker, outcome, ROUND_MS, Outcome.FAILED);
+    return Async.waitAtMost(broker, outcome, ROUND_MS, Outcome.FAILED);
   }
 
   private CompletableFuture<Boolean> awaitApplied(long index, Deadline until) {

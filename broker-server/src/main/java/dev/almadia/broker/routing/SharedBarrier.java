@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -22,8 +22,8 @@ public final class SharedBarrier<T> {
   private final T failed;
 
   // All under this object's lock.
-  private List<CompletableFuture<T>> running = List.of();
-  private List<CompletableFuture<T>> next = new ArrayList<>();
+  private Set<CompletableFuture<T>> running = Set.of();
+  private Set<CompletableFuture<T>> next = new LinkedHashSet<>();
 
   /**
    * Starts no round yet.
@@ -48,13 +48,18 @@ public final class SharedBarrier<T> {
   public CompletableFuture<T> await() {
     CompletableFuture<T> waiter = new CompletableFuture<>();
     synchronized (this) {
-      if (next.size() == waitersMax && !next.removeIf(CompletableFuture::isDone)) {
+      if (next.size() == waitersMax) {
         return CompletableFuture.completedFuture(full);
       }
       next.add(waiter);
     }
+    Async.whenDone(waiter, (outcome, thrown) -> leave(waiter));
     startIfIdle();
     return waiter;
+  }
+
+  private synchronized void leave(CompletableFuture<T> waiter) {
+    next.remove(waiter);
   }
 
   private void startIfIdle() {
@@ -63,7 +68,7 @@ public final class SharedBarrier<T> {
         return;
       }
       running = next;
-      next = new ArrayList<>();
+      next = new LinkedHashSet<>();
     }
     // A round that throws must end too, or no other would ever start.
     Async.whenDone(
@@ -73,10 +78,10 @@ public final class SharedBarrier<T> {
   }
 
   private void end(T outcome) {
-    List<CompletableFuture<T>> served;
+    Set<CompletableFuture<T>> served;
     synchronized (this) {
       served = running;
-      running = List.of();
+      running = Set.of();
     }
     served.forEach(waiter -> waiter.complete(outcome));
     startIfIdle();

@@ -10,7 +10,6 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -23,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * queue; a full queue refuses a read at once. Links have their own timer thread, so that no other
  * task can delay a reconnect.
  *
- * <p>What a task throws goes to {@link Defects#reportUncaught}, and a periodic task runs again. All
- * threads start at once, because a later start could fail at a limit of threads.
+ * <p>What a task throws goes to {@link Defects#reportUncaught}. All threads start at once, because
+ * a later start could fail at a limit of threads.
  */
 final class Pools implements AutoCloseable {
   private static final long CLOSE_MS = 2000;
@@ -64,32 +63,9 @@ final class Pools implements AutoCloseable {
     defects.uncaughtException(Thread.currentThread(), thrown);
   }
 
-  /** An exception would cancel all later runs of a periodic task. */
-  private Runnable enduring(Runnable task) {
-    return () -> {
-      try {
-        task.run();
-      } catch (RuntimeException e) {
-        check(e);
-      }
-    };
-  }
-
   private ScheduledThreadPoolExecutor timer(String name) {
     ScheduledThreadPoolExecutor timer =
         new ScheduledThreadPoolExecutor(1, defects.threads(named(name))) {
-          @Override
-          public ScheduledFuture<?> scheduleWithFixedDelay(
-              Runnable task, long first, long delay, TimeUnit unit) {
-            return super.scheduleWithFixedDelay(enduring(task), first, delay, unit);
-          }
-
-          @Override
-          public ScheduledFuture<?> scheduleAtFixedRate(
-              Runnable task, long first, long period, TimeUnit unit) {
-            return super.scheduleAtFixedRate(enduring(task), first, period, unit);
-          }
-
           @Override
           protected void afterExecute(Runnable task, @Nullable Throwable unused) {
             if (task instanceof Future<?> done && done.isDone() && !done.isCancelled()) {

@@ -152,8 +152,6 @@ class ImportRulesTest {
         .resideInAPackage("dev.almadia.broker..")
         .and()
         .resideOutsideOfPackage("dev.almadia.broker.transport..")
-        .and()
-        .haveNameNotMatching(".*\\.(Loop|Pools)(\\$.*)?")
         .should()
         .accessTargetWhere(
             DescribedPredicate.describe(

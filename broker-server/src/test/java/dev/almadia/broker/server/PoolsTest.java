@@ -13,7 +13,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class PoolsTest {
@@ -81,32 +80,6 @@ class PoolsTest {
       pools.timers().submit(() -> {}).get(HANG_MS, TimeUnit.MILLISECONDS);
 
       assertThat(failures).isEmpty();
-    }
-  }
-
-  @Test
-  void aPeriodicTaskRunsAgainAfterAnException() {
-    AtomicInteger runs = new AtomicInteger();
-    try (Pools pools =
-        new Pools(
-            "almadia-1-",
-            new BrokerConfig.Threads(1, 1, 10),
-            new SimpleMeterRegistry(),
-            new Defects((thread, thrown) -> {}))) {
-      var unused =
-          pools
-              .timers()
-              .scheduleWithFixedDelay(
-                  () -> {
-                    if (runs.incrementAndGet() == 1) {
-                      throw new IllegalStateException("planned");
-                    }
-                  },
-                  0,
-                  1,
-                  TimeUnit.MILLISECONDS);
-
-      await().untilAsserted(() -> assertThat(runs).hasValueGreaterThan(1));
     }
   }
 }

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.raft.core.InvariantViolation;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,9 +18,13 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.MetadataResponse;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Typed calls to a source, and the search for a broker that answers. Any thread. */
 final class SourceCalls implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(SourceCalls.class);
+
   /**
    * Each attempt may take seconds, so a call tries only this many addresses. The next one goes on
    * from there.
@@ -45,11 +50,14 @@ final class SourceCalls implements AutoCloseable {
   /** Turns whatever a nonsensical answer has thrown into a failure of the source. */
   static <T> CompletableFuture<T> guarded(CompletableFuture<T> future) {
     return future.exceptionallyCompose(
-        thrown ->
-            CompletableFuture.failedFuture(
-                Statuses.unwrap(thrown) instanceof BrokerException
-                    ? thrown
-                    : SourceClient.malformed()));
+        thrown -> {
+          Throwable cause = Statuses.unwrap(thrown);
+          if (cause instanceof BrokerException || cause instanceof InvariantViolation) {
+            return CompletableFuture.failedFuture(thrown);
+          }
+          LOG.debug("a source has sent a malformed answer", cause);
+          return CompletableFuture.failedFuture(SourceClient.malformed());
+        });
   }
 
   CompletableFuture<SourceClient.Reply> fetch(
