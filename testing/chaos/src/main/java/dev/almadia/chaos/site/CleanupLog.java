@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /**
@@ -32,6 +33,9 @@ final class CleanupLog implements AutoCloseable {
    * the lock.
    */
   private static final Set<Path> OPEN = new HashSet<>();
+
+  /** The garbage collector would close a file that nothing refers to. */
+  private static final List<FileChannel> OPEN_UNTIL_EXIT = new CopyOnWriteArrayList<>();
 
   private final Path file;
   private final FileChannel channel;
@@ -135,10 +139,29 @@ final class CleanupLog implements AutoCloseable {
     synchronized (this) {
       closed = true;
     }
+    keepNetworkUntilExit();
     boolean unused = removeAll(traces);
     // What was about to be made at that moment is there only now.
     Pause.millis(MAKING_MILLIS_MAX);
     takeAway();
+  }
+
+  /**
+   * The clients still run during the shutdown. Without the link, their requests would leave this
+   * machine by its default route. An open file keeps a deleted namespace and its links alive, and
+   * the kernel removes them when this process ends.
+   */
+  private void keepNetworkUntilExit() {
+    traces.removeIf(trace -> trace.kind() == HostResource.Kind.LINK);
+    for (HostResource trace : traces) {
+      if (trace.kind() == HostResource.Kind.NAMESPACE) {
+        try {
+          OPEN_UNTIL_EXIT.add(FileChannel.open(HostResource.NAMESPACES.resolve(trace.what())));
+        } catch (IOException e) {
+          // It is not made yet, so no client uses it.
+        }
+      }
+    }
   }
 
   /**

@@ -36,6 +36,8 @@ record HostResource(Kind kind, String what) {
     FILES
   }
 
+  static final Path NAMESPACES = Path.of("/run/netns");
+
   private static final int END_SECONDS_MAX = 20;
 
   static HostResource of(Process process) {
@@ -48,7 +50,7 @@ record HostResource(Kind kind, String what) {
       return switch (kind) {
         case PROCESS -> endProcess();
         case NAMESPACE ->
-            !Files.exists(Path.of("/run/netns", what))
+            !Files.exists(NAMESPACES.resolve(what))
                 || Shell.succeeds("ip", "netns", "delete", what);
         case LINK ->
             !Files.exists(Path.of("/sys/class/net", what))
