@@ -57,7 +57,7 @@ def main():
     parser.add_argument("sides", nargs="+", type=side_of, metavar="DIRECTORY[,OPTION...]")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
-    parser.add_argument("--warm", type=int, default=150, help="longest warm-up of each side, in seconds")
+    parser.add_argument("--warm", type=int, default=150, help="longest warm-up of each side, in seconds; 0 leaves only each load's own")
     parser.add_argument("--stored", type=float, default=0, metavar="GB", help="records that each broker holds during all loads")
     parser.add_argument("--java", default="", metavar="HOME", help="the JDK for all sides (default: the newest in /usr/lib/jvm)")
     parser.add_argument("--load", action="append", choices=LOADS, help=f"only these (default: {', '.join(USUAL)})")
@@ -82,7 +82,8 @@ def main():
             for who in sides:
                 if args.stored:
                     store(turns.switch_to(who), args.stored)
-                turns.warm(who, args.warm)
+                if args.warm:
+                    turns.warm(who, args.warm)
             results = {name: turns.run(name, LOADS[name], list(sides)) for name in args.load or USUAL}
             for name in args.kafka_load:
                 results.setdefault(name, {}).update(turns.run(name, LOADS[name], list(ports)))
