@@ -25,6 +25,21 @@ public final class Plans {
 
   private static final int CHECK_CLIENT_RATE = 8;
 
+  private static final List<String> CI_FAULTS =
+      List.of(
+          "kill-leader",
+          "kill-all",
+          "isolate",
+          "one-way",
+          "freeze",
+          "power-loss",
+          "disk-full",
+          "disk-hang",
+          "sync-failure",
+          "store-stop",
+          "store-slow",
+          "store-cut");
+
   private static final List<ChaosPlan> ALL =
       List.of(
           new ChaosPlan(
@@ -68,19 +83,7 @@ public final class Plans {
               "ci",
               "a quarter of an hour: a selection of faults, all workloads",
               3,
-              List.of(
-                  "kill-leader",
-                  "kill-all",
-                  "isolate",
-                  "one-way",
-                  "freeze",
-                  "power-loss",
-                  "disk-full",
-                  "disk-hang",
-                  "sync-failure",
-                  "store-stop",
-                  "store-slow",
-                  "store-cut"),
+              CI_FAULTS,
               List.of(),
               0,
               45,
@@ -89,6 +92,19 @@ public final class Plans {
               CHECK_RATE,
               CHECK_CLIENT_RATE,
               0),
+          new ChaosPlan(
+              "ci-in-turn",
+              "ten minutes: the faults of ci one after the other, in one episode",
+              3,
+              CI_FAULTS,
+              List.of(),
+              0,
+              45,
+              1,
+              0,
+              CHECK_RATE,
+              CHECK_CLIENT_RATE,
+              CI_FAULTS.size()),
           new ChaosPlan(
               "each",
               "every fault that this machine supports, for a minute each",
