@@ -12,6 +12,7 @@ import dev.almadia.storage.objects.ObjectStoreException;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
+import java.io.IOError;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -34,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * Decides what a broker does with an exception that no code handles. Any thread.
  *
  * <ul>
- *   <li>An {@link InvariantViolation} is fatal, wherever it was thrown.
+ *   <li>An {@link InvariantViolation} is fatal, wherever it was thrown. So is the {@link IOError}
+ *       of a failed sync.
  *   <li>An {@linkplain #isExpected expected} failure is no defect.
  *   <li>Anything else is an incident. It is logged and counted, and the broker goes on. Every check
  *       of the project fails on it.
@@ -209,7 +211,7 @@ public final class Defects implements Thread.UncaughtExceptionHandler {
    * fatal here. An exception is {@linkplain #reportLost lost}, unless a stop has cut the task off.
    */
   public void reportUncaught(String where, Throwable thrown) {
-    if (thrown instanceof Error || causeOf(thrown) instanceof InvariantViolation) {
+    if (thrown instanceof Error || isFatal(causeOf(thrown))) {
       onFatal.accept(where, causeOf(thrown));
     } else if (!isStopping) {
       reportLost(where, thrown);
@@ -241,6 +243,10 @@ public final class Defects implements Thread.UncaughtExceptionHandler {
     return List.copyOf(kept.values());
   }
 
+  private static boolean isFatal(Throwable cause) {
+    return cause instanceof InvariantViolation || cause instanceof IOError;
+  }
+
   private boolean isDefect(Throwable cause) {
     return !isExpected(cause) && !isRejectedByStop(cause);
   }
@@ -268,7 +274,7 @@ public final class Defects implements Thread.UncaughtExceptionHandler {
     if (earlier != null) {
       return earlier;
     }
-    if (cause instanceof InvariantViolation) {
+    if (isFatal(cause)) {
       onFatal.accept(where, cause);
     } else {
       add(where, cause);
@@ -301,14 +307,16 @@ public final class Defects implements Thread.UncaughtExceptionHandler {
     return HexFormat.of().toHexDigits((where + cause.getClass().getName() + place).hashCode());
   }
 
-  /** Looks inside a future's exception. A violation is found inside any, such as a gRPC status. */
+  /**
+   * Looks inside a future's exception. A fatal error is found inside any, such as a gRPC status.
+   */
   private static Throwable causeOf(Throwable thrown) {
     if (thrown.getCause() == null) {
       return thrown;
     }
     List<Throwable> chain = Throwables.getCausalChain(thrown);
     return chain.stream()
-        .filter(InvariantViolation.class::isInstance)
+        .filter(Defects::isFatal)
         .findFirst()
         .or(() -> chain.stream().dropWhile(Defects::isOfFuture).findFirst())
         .orElse(thrown);

@@ -9,6 +9,8 @@ import dev.almadia.raft.core.InvariantViolation;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.objects.ObjectStoreException;
 import io.grpc.Status;
+import java.io.IOError;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -98,6 +100,16 @@ class DefectsTest {
     defects.report("a step", Status.CANCELLED.withCause(violation).asRuntimeException());
 
     assertThat(fatal).containsExactly(violation);
+    assertThat(defects.count()).isZero();
+  }
+
+  @Test
+  void aFailedSyncInAFutureIsFatalAndNoIncident() {
+    var failedSync = new IOError(new IOException("Input/output error"));
+
+    defects.report("a step", new CompletionException(failedSync));
+
+    assertThat(fatal).containsExactly(failedSync);
     assertThat(defects.count()).isZero();
   }
 
