@@ -11,6 +11,7 @@ import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.segment.Job;
+import dev.almadia.broker.partition.core.segment.JobProblems;
 import dev.almadia.broker.partition.core.segment.PlannerState;
 import dev.almadia.broker.partition.core.segment.PlannerState.PassStage;
 import dev.almadia.broker.partition.core.segment.SegmentFacts;
@@ -27,8 +28,6 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.CompactPartitionResponse;
 import dev.almadia.v1.ErrorReason;
-import java.util.EnumMap;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +52,7 @@ final class LedPartition {
   private final JobRunner runner;
   private final PassTurn passTurn;
   private final CompactionRequests requests = new CompactionRequests();
+  private final JobProblems problems = new JobProblems();
 
   private PlannerState state = PlannerState.INITIAL;
   private boolean isBusy;
@@ -60,9 +60,6 @@ final class LedPartition {
 
   /** The kind of the job that runs, or ran last. */
   private Job.Kind kind = Job.Kind.BASIC;
-
-  /** Why each kind of job has failed, until it succeeds or is no longer due. */
-  private final Map<Job.Kind, String> problems = new EnumMap<>(Job.Kind.class);
 
   LedPartition(SegmentJobs jobs, Partition partition, long term) {
     this.jobs = jobs;
@@ -95,7 +92,7 @@ final class LedPartition {
         ? "it has "
             + SegmentList.SEGMENTS_MAX
             + " segments, which is the limit, so newer records stay in its log; trim it, or shorten its retention"
-        : problems.values().stream().findFirst().orElse("");
+        : problems.first();
   }
 
   /** The append time of the first record that is in no segment; now if it cannot be read. */
@@ -172,9 +169,7 @@ final class LedPartition {
     }
     setState(plan.state());
     if (plan.job() instanceof Job.Nothing) {
-      if (state.pass() == PassStage.IDLE && !state.isPaused(Job.Kind.BASIC)) {
-        problems.keySet().removeIf(failed -> !state.isPaused(failed));
-      }
+      problems.onNoJob(state);
       return null;
     } else if (plan.job() instanceof Job.AnswerRequest) {
       answerRequest(CompactPartitionResponse.newBuilder());
@@ -231,10 +226,7 @@ final class LedPartition {
     }
     setState(state.afterSuccess());
     CompactPartitionResponse.Builder passResult = runner.passResult();
-    problems.remove(Job.Kind.BASIC);
-    if (kind != Job.Kind.PASS || passResult != null) {
-      problems.remove(kind);
-    }
+    problems.onSuccess(kind, passResult != null, broker.nanoTime());
     if (passResult != null && state.isRequestServed()) {
       answerRequest(passResult);
     }
@@ -253,11 +245,11 @@ final class LedPartition {
             : cause instanceof BrokerException e ? e.error() : Errors.internal(broker.brokerId());
     if (!isTransient(cause, error)) {
       String what = String.valueOf(cause.getMessage());
-      if (problems.isEmpty() && !broker.isStopping()) {
+      if (problems.first().isEmpty() && !broker.isStopping()) {
         LOG.warn(
             "the segments of Raft group {} cannot be changed: {}", partition.raftGroupId(), what);
       }
-      problems.put(kind, what);
+      problems.onFailure(kind, what, Retryable.isOfObjectStore(error), broker.nanoTime());
       setState(
           state.afterPause(
               kind, broker.nanoTime() + TimeUnit.MILLISECONDS.toNanos(work.limits.retryMs())));

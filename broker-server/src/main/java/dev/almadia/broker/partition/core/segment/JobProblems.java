@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.core.segment;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Why each kind of job of a partition has failed, until it succeeds or is no longer due. One
+ * thread.
+ *
+ * <p>On a busy partition, a pass can take hours to end, and a merge waits for it. An outage of the
+ * object store must not be reported for so long. So its problem also ends when other jobs succeed,
+ * and it has not come back for a while.
+ */
+public final class JobProblems {
+  /** Several retries, so that a store that keeps failing is reported without a gap. */
+  static final long STORE_QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private record Problem(String text, boolean isOfObjectStore, long seenNanos) {}
+
+  private final Map<Job.Kind, Problem> problems = new EnumMap<>(Job.Kind.class);
+
+  /** The text of one problem; empty if there is none. */
+  public String first() {
+    return problems.values().stream().map(Problem::text).findFirst().orElse("");
+  }
+
+  public void onFailure(Job.Kind kind, String text, boolean isOfObjectStore, long nowNanos) {
+    problems.put(kind, new Problem(text, isOfObjectStore, nowNanos));
+  }
+
+  /** A job has succeeded. A pass consists of many, and may fail at the same one again. */
+  public void onSuccess(Job.Kind kind, boolean hasPassEnded, long nowNanos) {
+    problems.remove(Job.Kind.BASIC);
+    if (kind != Job.Kind.PASS || hasPassEnded) {
+      problems.remove(kind);
+    }
+    problems
+        .values()
+        .removeIf(
+            problem ->
+                problem.isOfObjectStore() && nowNanos - problem.seenNanos() >= STORE_QUIET_NANOS);
+  }
+
+  /** The planner has chosen no job. */
+  public void onNoJob(PlannerState state) {
+    if (state.pass() == PlannerState.PassStage.IDLE && !state.isPaused(Job.Kind.BASIC)) {
+      problems.keySet().removeIf(failed -> !state.isPaused(failed));
+    }
+  }
+}
