@@ -58,6 +58,7 @@ public final class SharedBarrier<T> {
     return waiter;
   }
 
+  @SuppressWarnings("CollectionUndefinedEquality") // A CompletableFuture equals only itself.
   private synchronized void leave(CompletableFuture<T> waiter) {
     next.remove(waiter);
   }
