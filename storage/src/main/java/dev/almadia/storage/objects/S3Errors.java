@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage.objects;
 
+import dev.almadia.raft.store.StoreException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
@@ -41,6 +43,19 @@ record S3Errors(String proxy) {
       "the store is full, or the bucket's quota is used up; add space, or raise the quota";
 
   /** Translates the failure of a request that needs a permission, such as s3:GetObject. */
+  RuntimeException translate(RuntimeException failure, String permission, String key) {
+    for (Throwable cause : causesOf(failure)) {
+      // The SDK wraps a failed read of the file that it uploads. That is no fault of the store.
+      if (cause instanceof StoreException ofFile) {
+        return ofFile;
+      }
+    }
+    if (failure instanceof UncheckedIOException || failure instanceof IllegalStateException) {
+      return ObjectStoreException.unavailable(String.valueOf(failure.getMessage()));
+    }
+    return failure instanceof SdkException ofSdk ? of(ofSdk, permission, key) : failure;
+  }
+
   ObjectStoreException of(SdkException failure, String permission, String key) {
     if (!(failure instanceof AwsServiceException answer) || answer.awsErrorDetails() == null) {
       return unanswered(failure);

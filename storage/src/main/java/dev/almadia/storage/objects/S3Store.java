@@ -5,7 +5,6 @@ import dev.almadia.storage.objects.ObjectStore.Item;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +27,6 @@ import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.RetryableException;
-import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
@@ -195,10 +193,8 @@ final class S3Store implements ObjectStore {
   private <T> T call(String permission, String key, Supplier<T> request) {
     try {
       return request.get();
-    } catch (SdkException e) {
-      throw errors.of(e, permission, key);
-    } catch (UncheckedIOException | IllegalStateException e) {
-      throw ObjectStoreException.unavailable(String.valueOf(e.getMessage()));
+    } catch (RuntimeException e) {
+      throw errors.translate(e, permission, key);
     }
   }
 

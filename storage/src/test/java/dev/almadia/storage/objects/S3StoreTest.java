@@ -12,6 +12,7 @@ import static software.amazon.awssdk.core.SdkSystemSetting.AWS_CONTAINER_CREDENT
 import static software.amazon.awssdk.core.SdkSystemSetting.AWS_CONTAINER_CREDENTIALS_RELATIVE_URI;
 import static software.amazon.awssdk.core.SdkSystemSetting.AWS_CONTAINER_SERVICE_ENDPOINT;
 
+import dev.almadia.raft.store.StoreException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -160,6 +161,27 @@ class S3StoreTest {
 
   private static String failureOfPut(ObjectStore store) {
     return failureOf(() -> store.put("a", SMALL));
+  }
+
+  @Test
+  void aFileThatVanishesDuringItsUploadIsNoFaultOfTheStore() {
+    var gone = new StoreException(StoreException.Reason.IO, "the file does not exist");
+    ObjectStore store = open();
+    // Both pieces are read for the checksums, then for the signature, and then to be sent.
+    for (int goodReads = 2; goodReads < 6; goodReads++) {
+      AtomicLong left = new AtomicLong(goodReads);
+      Content content =
+          new Content(
+              (position, length) -> {
+                if (left.getAndDecrement() <= 0) {
+                  throw gone;
+                }
+                return new byte[length];
+              },
+              200 << 10);
+
+      assertThatThrownBy(() -> store.put("a", content)).isSameAs(gone);
+    }
   }
 
   @Test
