@@ -139,13 +139,14 @@ class PartitionResult(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., first_offset: _Optional[int] = ..., record_count: _Optional[int] = ..., outcome: _Optional[_Union[_record_pb2.WriteOutcome, str]] = ..., failure: _Optional[_Union[_record_pb2.Failure, _Mapping]] = ..., durability: _Optional[_Union[_record_pb2.Durability, str]] = ..., record_indexes: _Optional[_Iterable[int]] = ..., hint: _Optional[_Union[_record_pb2.RoutingHint, _Mapping]] = ..., append_time_ms: _Optional[int] = ..., first_sequence: _Optional[int] = ..., last_sequence: _Optional[int] = ..., record_offsets: _Optional[_Iterable[int]] = ..., receipt: _Optional[bytes] = ...) -> None: ...
 
 class ProduceRequest(_message.Message):
-    __slots__ = ["batch", "expected_next_offset", "first_sequence", "partition", "producer_epoch", "producer_id", "topic", "transaction"]
+    __slots__ = ["batch", "expected_next_offset", "first_sequence", "partition", "producer_epoch", "producer_id", "require_all_parts", "topic", "transaction"]
     BATCH_FIELD_NUMBER: _ClassVar[int]
     EXPECTED_NEXT_OFFSET_FIELD_NUMBER: _ClassVar[int]
     FIRST_SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_EPOCH_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
+    REQUIRE_ALL_PARTS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
     batch: _record_pb2.RecordBatch
@@ -154,9 +155,10 @@ class ProduceRequest(_message.Message):
     partition: int
     producer_epoch: int
     producer_id: str
+    require_all_parts: bool
     topic: str
     transaction: bytes
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., batch: _Optional[_Union[_record_pb2.RecordBatch, _Mapping]] = ..., producer_id: _Optional[str] = ..., producer_epoch: _Optional[int] = ..., first_sequence: _Optional[int] = ..., expected_next_offset: _Optional[int] = ..., transaction: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., batch: _Optional[_Union[_record_pb2.RecordBatch, _Mapping]] = ..., producer_id: _Optional[str] = ..., producer_epoch: _Optional[int] = ..., first_sequence: _Optional[int] = ..., expected_next_offset: _Optional[int] = ..., transaction: _Optional[bytes] = ..., require_all_parts: bool = ...) -> None: ...
 
 class ProduceResponse(_message.Message):
     __slots__ = ["results"]
