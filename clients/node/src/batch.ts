@@ -141,6 +141,10 @@ export class Backlog {
     watchesExit = true;
   }
 
+  get hasUnseenFailure(): boolean {
+    return this.failed.some((batch) => !batch.isWatched);
+  }
+
   add(batch: Batch): void {
     this.unacked.add(batch);
     unflushed.add(this);

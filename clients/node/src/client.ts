@@ -250,6 +250,7 @@ export class Client {
       Promise.all([...this.connection.children].filter(isDue).map((child) => close(child).catch((error) => errors.push(error))));
     // Running handlers may still use the others.
     await closeAll((child) => child instanceof Worker);
+    this.connection.producerClosings++;
     await closeAll((child) => child instanceof Producer);
     // Offsets are committed only if the records that were produced for them are stored.
     const mayCommit = errors.length === 0;

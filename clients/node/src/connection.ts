@@ -12,6 +12,8 @@ import { Rules } from './rules';
 
 // Brokers wait up to 5 s for a leader, and a commit up to 5 s more for its partitions.
 const ATTEMPT_MS = 15_000;
+// The lowest max-calls-per-connection that a broker takes.
+const CALL_LIMIT_MIN = 10;
 const CHANNEL: grpc.ChannelOptions = {
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
@@ -94,12 +96,16 @@ export class Connection {
   /** A broker has answered, so the addresses are right. */
   hasAnswered = false;
   isClosed = false;
-  /** The producers, readers, consumers and workers that are not closed. */
+  /** How often the client has closed its producers. The idle ones learn it from this. */
+  producerClosings = 0;
+  /** The readers, consumers and workers that are not closed, and the producers that have something to send or to report. */
   readonly children = new Set<{ close(): Promise<void> }>();
   /** The transactional producers that this client has taken over. */
   readonly epochs = new Map<string, bigint>();
   private readonly credentials: grpc.ChannelCredentials;
   private readonly channels = new Map<string, grpc.Client>();
+  /** The streams that a broker has answered and that have not ended, with that broker. */
+  private readonly served = new Map<object, string>();
   private servers: string[];
   /** The broker that gets the next call. */
   server: string;
@@ -170,10 +176,22 @@ export class Connection {
     if (!headers) throw noToken();
     const call = this.channel().makeBidiStreamRequest(method.path, method.requestSerialize, method.responseDeserialize, headers);
     call.write(first);
+    const { server } = this;
     call.once('data', () => {
       this.hasAnswered = true;
     });
-    return new Stream(this.server, call, backlog);
+    call.once('metadata', () => this.served.set(call, server));
+    call.once('status', () => this.served.delete(call));
+    return new Stream(server, call, backlog, () => this.unanswered(server, `${server} does not answer`, 'UNAVAILABLE'));
+  }
+
+  /** The error of a call or stream whose time is over. gRPC tells neither the broker's limit of calls, nor that it queues one. */
+  unanswered(server: string, text = `${server} did not answer within ${this.timeoutMs} ms`, code = 'DEADLINE_EXCEEDED'): AlmadiaError {
+    const count = [...this.served.values()].filter((each) => each === server).length;
+    const advice =
+      `this client has ${count} streams open to ${server}. If that is the broker's max-calls-per-connection, further calls wait: ` +
+      'use client.send or one producer for all records, and close the producers, readers and consumers that you no longer need';
+    return make(text, code, '', count < CALL_LIMIT_MIN ? {} : { advice });
   }
 
   close(): void {
@@ -198,7 +216,9 @@ export class Connection {
       const cancel = () => call.cancel();
       const end = (failed: grpc.ServiceError | null, answer?: Answer) => {
         signal?.removeEventListener('abort', cancel);
-        const error = failed && ofCall(failed, server);
+        let error = failed && ofCall(failed, server);
+        if (error?.code === 'DEADLINE_EXCEEDED' && !error.reason)
+          error = this.unanswered(server, error.text).withOutcome(error.outcome === 'UNKNOWN');
         this.hasAnswered ||= error?.reason !== '';
         resolve(error ? { error, server } : { answer: answer as Answer });
       };
@@ -238,9 +258,10 @@ export class Stream<Request, Answer> {
     readonly server: string,
     private readonly call: grpc.ClientDuplexStream<Request, Answer>,
     private readonly backlog: number,
+    unanswered: () => AlmadiaError,
   ) {
     // grpc-js sets no limit on the time to connect.
-    this.silence = setTimeout(() => this.put(make(`${server} does not answer`, 'UNAVAILABLE')), ATTEMPT_MS);
+    this.silence = setTimeout(() => this.put(unanswered()), ATTEMPT_MS);
     call.on('data', (answer: Answer) => this.put(answer));
     // The messages before the status may still be on their way out of the stream's buffer.
     call.on('error', (failed: grpc.ServiceError) => setImmediate(() => this.put(ofCall(failed, server))));

@@ -25,7 +25,8 @@ export class AlmadiaError extends Error {
     /** The values in the message, by name. */
     readonly metadata: Record<string, string | undefined> = {},
   ) {
-    const advice = reason ? (ADVICE[reason] ?? `see \`almadia explain ${reason}\``) : LOST.includes(code) ? NO_ANSWER : '';
+    const usual = reason ? (ADVICE[reason] ?? `see \`almadia explain ${reason}\``) : LOST.includes(code) ? NO_ANSWER : '';
+    const advice = metadata.advice ?? usual;
     super(`${text} (${reason || code})${advice && `. What to do: ${advice}`}`);
     this.name = new.target.name;
     this.advice = advice;

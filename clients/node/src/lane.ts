@@ -60,12 +60,23 @@ export class Lane {
     private readonly backlog: Backlog,
     private readonly topic: string,
     private readonly isRouted: boolean,
+    private readonly onIdle: () => void,
   ) {
     this.connection = backlog.connection;
   }
 
   get isReady(): boolean {
     return this.maxBatchBytes > 0 && !this.error && (this.backlog.bytes < BUFFER_BYTES || this.batches.length < OWN_BATCHES);
+  }
+
+  /** Whether it has a stream, or tries to get one. */
+  get isRunning(): boolean {
+    return this.slow !== undefined;
+  }
+
+  /** The broker of its newest stream. */
+  get server(): string {
+    return (this.stream ?? this.connection).server;
   }
 
   /** Tries to open until then, if it is not open. */
@@ -127,6 +138,7 @@ export class Lane {
     }
     clearInterval(this.slow);
     this.slow = undefined;
+    this.onIdle();
   }
 
   /** Runs one stream, until the broker goes away or there is nothing to send. */
@@ -150,8 +162,7 @@ export class Lane {
         idleEnd = isIdle ? Math.min(idleEnd, performance.now() + IDLE_MS) : Infinity;
         const ms = (isIdle ? idleEnd : this.deadline) - performance.now();
         if (isIdle && (ms <= 0 || this.backlog.isClosed)) return;
-        if (ms <= 0)
-          throw this.obstacle ?? make(`${stream.server} did not answer within ${this.connection.timeoutMs} ms`, 'DEADLINE_EXCEEDED');
+        if (ms <= 0) throw this.obstacle ?? this.connection.unanswered(stream.server);
         await stream.arrival(ms);
         await turn(); // The records of one turn of the event loop share a batch.
       }

@@ -2,11 +2,13 @@
 // An idempotent producer. A send that cannot be queued at once waits behind the earlier ones of its topic, until its own deadline.
 import { Backlog, type Delivery } from './batch';
 import type { Connection } from './connection';
-import { make } from './errors';
 import type * as pb from './generated/v1';
 import { Lane } from './lane';
 import { COMPRESSION, checkOptions, TEXT } from './options';
 import { type Compression, type Data, dueTimeOf, messageOf, type SendOptions } from './records';
+
+// So many idle producers are kept for their failures, which the client's close throws. Each failure is logged too.
+const FAILED_PRODUCERS_MAX = 16;
 
 export interface ProducerOptions {
   compression?: Compression;
@@ -32,6 +34,7 @@ interface Send {
 export class Producer {
   private readonly backlog: Backlog;
   private readonly targets = new Map<string, Target>();
+  private readonly closingsAtStart: number;
   private isClosed = false;
 
   /** The sends of a shared producer come from unrelated callers, so none gets the error of another. */
@@ -42,7 +45,7 @@ export class Producer {
   ) {
     checkOptions('producer', options, { compression: COMPRESSION });
     this.backlog = new Backlog(connection, options.compression ?? 'none');
-    connection.children.add(this);
+    this.closingsAtStart = connection.producerClosings;
   }
 
   /**
@@ -51,7 +54,7 @@ export class Producer {
    * error; this record is then not queued.
    */
   async send(topic: string, value: Data, options: SendOptions = {}): Promise<Delivery> {
-    if (this.isClosed) throw new Error('the producer is closed');
+    if (this.isClosed || this.connection.producerClosings > this.closingsAtStart) throw new Error('the producer is closed');
     const dueTime = dueTimeOf(options);
     const record = messageOf(value, options, dueTime);
     const { partition } = options;
@@ -61,7 +64,9 @@ export class Producer {
     if (target.waiting || dueTime !== undefined || !lane.isReady)
       return this.enqueue(target, { lane, record, partition, dueTime, callTime: performance.now() });
     this.connection.rules.note(topic, record);
-    return lane.add(record, partition);
+    const delivery = lane.add(record, partition);
+    this.connection.children.add(this);
+    return delivery;
   }
 
   /** Resolves when all records sent so far are stored, or rejects with the first error that no `result()` has shown. */
@@ -89,6 +94,14 @@ export class Producer {
     return { topics: [...this.targets.keys()] };
   }
 
+  /** The client holds a producer only while its close has work there. So one that the program has dropped is freed. */
+  private leaveIfIdle(): void {
+    for (const { waiting, routed, named } of this.targets.values()) if (waiting || routed?.isRunning || named?.isRunning) return;
+    const { children } = this.connection;
+    const hasFailed = (child: object) => child instanceof Producer && child.backlog.hasUnseenFailure;
+    if (!hasFailed(this) || [...children].filter(hasFailed).length > FAILED_PRODUCERS_MAX) children.delete(this);
+  }
+
   private queued(): Promise<unknown> {
     return Promise.all([...this.targets.values()].map((target) => target.waiting));
   }
@@ -103,7 +116,7 @@ export class Producer {
   private laneOf(target: Target, isRouted: boolean): Lane {
     let lane = isRouted ? target.routed : target.named;
     if (!lane || lane.error) {
-      lane = new Lane(this.backlog, target.topic, isRouted);
+      lane = new Lane(this.backlog, target.topic, isRouted, () => this.leaveIfIdle());
       target[isRouted ? 'routed' : 'named'] = lane;
     }
     return lane;
@@ -114,9 +127,11 @@ export class Producer {
     const sent = this.sendAfter(target.waiting, target.topic, send);
     const leave = () => {
       if (target.waiting === waiting) target.waiting = undefined;
+      this.leaveIfIdle();
     };
     const waiting: Promise<unknown> = sent.then(leave, leave);
     target.waiting = waiting;
+    this.connection.children.add(this);
     return sent;
   }
 
@@ -131,9 +146,8 @@ export class Producer {
     if (lane.error) throw lane.error;
     if (performance.now() >= deadline) {
       const cause = lane.maxBatchBytes ? 'the earlier records were not acknowledged' : 'no broker has answered';
-      throw (
-        lane.obstacle ?? make(`A record for '${topic}' was not sent within ${timeoutMs} ms: ${cause}`, 'DEADLINE_EXCEEDED')
-      ).withOutcome(false);
+      const text = `A record for '${topic}' was not sent within ${timeoutMs} ms: ${cause}`;
+      throw (lane.obstacle ?? this.connection.unanswered(lane.server, text)).withOutcome(false);
     }
     rules.note(topic, record);
     return lane.add(record, partition, deadline);

@@ -3,7 +3,7 @@
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { types } from 'node:util';
 import { type Connection, pauseAfter, type Stream } from './connection';
-import { AlmadiaError, make } from './errors';
+import { AlmadiaError } from './errors';
 import * as pb from './generated/v1';
 import { Outage } from './log';
 import { DURATION, FLAG, shown } from './options';
@@ -98,10 +98,7 @@ export abstract class Source<Request, Answer extends { goingAway?: pb.GoingAway 
   async start(): Promise<this> {
     try {
       while (!this.stream || !this.hasAnswered) {
-        if (performance.now() >= this.deadline)
-          throw (
-            this.obstacle ?? make(`${this.connection.server} did not answer within ${this.connection.timeoutMs} ms`, 'DEADLINE_EXCEEDED')
-          );
+        if (performance.now() >= this.deadline) throw this.obstacle ?? this.connection.unanswered(this.connection.server);
         await this.connect();
         await this.stream?.arrival(this.deadline - performance.now());
         await this.handleInbox();

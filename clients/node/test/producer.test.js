@@ -262,3 +262,30 @@ test('a process that ends flushes its records, or says which it loses', async (c
   assert.match(ended, /1 records for 'exit-keyed' were refused.*KEY_REQUIRED/);
   assert.match(exited, /1 records for 'exit-early' may be lost/);
 });
+
+test('the client lets go of an idle producer, and still flushes and closes it', async (context) => {
+  const { client, open } = await scripted(context);
+  const [producer, unused] = [client.producer(), client.producer()];
+  const sent = stored(producer.send('t', 'x'));
+  const stream = await open();
+  await Promise.all([stream.ack(), sent, once(stream.call, 'cancelled')]);
+  assert.equal(client.connection.children.size, 0);
+  const later = stored(producer.send('t', 'y'));
+  await Promise.all([client.close(), open().then((next) => next.ack()), later]);
+  await assert.rejects(unused.send('t', 'z'), /the producer is closed/);
+});
+
+test('the error on a full connection names the limit', async (context) => {
+  const limit = { 'grpc.max_concurrent_streams': 10 };
+  const fake = await fakeServer(context, pb.ProducerServiceService, ['produceStream'], undefined, limit);
+  const client = clientFor(context, fake.address);
+  for (const _ of range(10)) {
+    const stream = await client.connection.stream(pb.ProducerServiceService.produceStream, {});
+    context.after(() => stream.close());
+    (await fake.next('produceStream'))[0].write(pb.ProduceStreamResponse.create());
+    await stream.arrival(Infinity);
+  }
+  client.connection.timeoutMs = 200;
+  for (const attempt of [() => client.send('t', ''), () => client.getTopic('t'), () => client.consumer('g', 't')])
+    await assert.rejects(attempt, { name: 'UnavailableError', advice: /has 10 streams open .* max-calls-per-connection/ });
+});

@@ -40,8 +40,8 @@ function clientFor(context, server, options) {
 }
 
 /** Serves these methods. `next(name)` gives their calls in order, as [call, answer], and `count` how many have come. */
-async function fakeServer(context, service, names, address = '127.0.0.1:0') {
-  const [server, calls] = [new grpc.Server(), new EventEmitter()];
+async function fakeServer(context, service, names, address = '127.0.0.1:0', options = {}) {
+  const [server, calls] = [new grpc.Server(options), new EventEmitter()];
   const queues = Object.fromEntries(names.map((name) => [name, on(calls, name)]));
   const count = Object.fromEntries(names.map((name) => [name, 0]));
   const handlerOf = (name) => (call, answer) => ++count[name] && calls.emit(name, call, answer);

@@ -26,9 +26,9 @@ def abort(context, code, reason, **metadata):
 
 
 @contextlib.contextmanager
-def serving(add, servicer):
-    with concurrent.futures.ThreadPoolExecutor(8) as threads:
-        server = grpc.server(threads)
+def serving(add, servicer, options=()):
+    with concurrent.futures.ThreadPoolExecutor(16) as threads:
+        server = grpc.server(threads, options=options)
         add(servicer, server)
         address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
         server.start()

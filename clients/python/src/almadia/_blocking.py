@@ -15,7 +15,7 @@ from ._connection import M
 from ._consumer import ConsumerCore
 from ._job import Job, check_result
 from ._options import check_keywords, strict
-from ._producer import ProducerCore
+from ._producer import ProducerHandle
 from ._queue import QueueCore, settlement
 from ._reader import ReaderCore
 from ._records import Data, Headers, Record, serialize
@@ -29,9 +29,9 @@ from .v1.queue_service_pb2 import SETTLE_ACTION_RETURN
 S = TypeVar("S", bound="_Records")
 
 
-class Producer(ProducerCore):
-    flush = blocking(ProducerCore._flush)
-    close = blocking(ProducerCore._close)
+class Producer(ProducerHandle):
+    flush = blocking(ProducerHandle._flush)
+    close = blocking(ProducerHandle._close)
 
     def send(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
              timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None, deliver_at: datetime.datetime | None = None,
@@ -46,10 +46,10 @@ class Producer(ProducerCore):
         due_ms = None if delay is None and deliver_at is None else due_ms_of(delay, deliver_at)
         record = serialize(value, key, headers, timestamp_ms, record_id, topic, due_ms)
         has_key = key is not None or bool(record_id)
-        if due_ms is None and not (record_id and self._rules.is_id_check_due(topic)):
-            if (delivery := self._offer(topic, record, partition, has_key)) is not None:
+        if due_ms is None and not (record_id and self._core._rules.is_id_check_due(topic)):
+            if (delivery := self._core._offer(topic, record, partition, has_key)) is not None:
                 return delivery
-        return run(self._send(topic, record, partition, has_key, bool(record_id), due_ms))
+        return run(self._core._send(topic, record, partition, has_key, bool(record_id), due_ms))
 
     def __enter__(self) -> "Producer":
         return self

@@ -12,7 +12,7 @@ from google.protobuf.message import Message
 from . import _process
 from ._connection import LOG, Connection, M
 from ._options import check_keywords, refuse_unknown, seconds_of, strict
-from ._producer import ProducerCore
+from ._producer import ProducerCore, ProducerHandle
 from ._reader import Start, position_of
 from ._records import Data, Record, encode
 from ._rules import Rules
@@ -52,13 +52,13 @@ class ClientCore:
         self._connection.rules = Rules(self._connection)
         self._shared: Any = None
 
-    def _shared_producer(self, kind: Callable[[Connection], ProducerCore]) -> Any:
+    def _shared_producer(self, kind: Callable[[Connection], ProducerHandle]) -> Any:
         with _process.lock:
             if self._shared is None:
                 if self._connection.is_closed:
                     raise ValueError("the client is closed")
                 producer = kind(self._connection)
-                producer._is_shared, self._shared = True, producer
+                producer._core._is_shared, self._shared = True, producer
         return self._shared
 
     def _call(self, method: str, request: Message, answer: type[M]) -> Steps[M]:

@@ -32,6 +32,8 @@ ATTEMPT_SECONDS = 15.0
 # A longer wait for a broker is logged.
 SLOW_SECONDS = 5.0
 REMINDER_SECONDS = 60.0
+# The lowest max-calls-per-connection that a broker takes.
+CALL_LIMIT_MIN = 10
 OPTIONS = [("grpc.keepalive_time_ms", 10_000), ("grpc.keepalive_timeout_ms", 5_000), ("grpc.http2.ping_timeout_ms", 5_000),
            ("grpc.http2.max_pings_without_data", 0), ("grpc.max_receive_message_length", MESSAGE_BYTES_MAX),
            ("grpc.min_reconnect_backoff_ms", 5_000), ("grpc.max_reconnect_backoff_ms", 1_000), ("grpc.enable_retries", 0),
@@ -170,7 +172,7 @@ class Connection:
                     yield Wait(call, slow_time - time.monotonic())
                     if time.monotonic() >= slow_time and (error or not call.done()):
                         slow_time = math.inf
-                        self._log_slow(method, time.monotonic() - start, error or f"{server} has not answered")
+                        self._log_slow(method, time.monotonic() - start, error or self.silence_of(server))
                 if not call.done():
                     yield Wait(call)
             finally:
@@ -179,6 +181,8 @@ class Connection:
             if call.code() == grpc.StatusCode.OK:
                 return answer.FromString(call.result())
             error = errors.of_call(call, server)
+            if error.code == "DEADLINE_EXCEEDED" and not error.reason:
+                error = self.unanswered(server, error.message).with_outcome(error.outcome == "UNKNOWN")
             is_in_doubt |= error.outcome == "UNKNOWN"
             pause = pause_after(failures, error)
             if not may_retry(error, failures) or time.monotonic() + pause + 0.1 >= deadline:
@@ -186,6 +190,23 @@ class Connection:
             self.leave(server)
             failures += 1
             yield Wait(None, pause)
+
+    def limit_advice(self, server: str) -> str:
+        """Empty unless the connection may be full. gRPC tells neither the broker's limit, nor that it queues a call."""
+        count = sum(isinstance(owner, Stream) and owner.is_served and owner.server == server for owner in self.calls.copy())
+        if count < CALL_LIMIT_MIN:
+            return ""
+        return (f"this client has {count} streams open to {server}. If that is the broker's max-calls-per-connection, further calls wait: "
+                "use client.send or one producer for all records, and close the producers, readers and consumers that you no longer need")
+
+    def silence_of(self, server: str) -> str:
+        return "; ".join(filter(None, [f"{server} has not answered", self.limit_advice(server)]))
+
+    def unanswered(self, server: str, message: str = "") -> AlmadiaError:
+        """The error of a call or stream whose time is over."""
+        advice = self.limit_advice(server)
+        return errors.make(message or f"{server} did not answer within {self.timeout:g} s", "DEADLINE_EXCEEDED",
+                           **({"advice": advice} if advice else {}))
 
     def _log_slow(self, method: str, seconds: float, cause: object) -> None:
         """Many threads may wait at once, and one line is enough."""
@@ -215,6 +236,8 @@ class Stream:
         self._lock = threading.RLock()
         self._arrival: Future[None] | None = None
         self._is_woken = False
+        self.is_served = False
+        """Whether the broker has answered, and the call has not ended."""
         self.send(first)
         self.server, self._call = connection.begin(self, lambda channel: channel.stream_stream(
             f"/almadia.v1.{method}", response_deserializer=answer.FromString)(iter(self._outbox.get, None), metadata=headers))
@@ -258,6 +281,7 @@ class Stream:
         end = None
         try:
             for message in self._call:
+                self.is_served = True
                 self.inbox.append(message)
                 self.wake()
                 if self._room:
@@ -266,5 +290,6 @@ class Stream:
             end = errors.of_call(self._call, self.server)
         except ValueError as closed:
             end = AlmadiaError(str(closed), "CANCELLED")
+        self.is_served = False
         self.inbox.append(end)
         self.wake()

@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 BATCH_BYTES = 256 << 10
 # A partition can confirm a resend of its newest 16 batches.
 UNACKED_BATCHES_MAX = 8
+# A producer is dropped without its lock, so an idle lane can miss that. It looks again after this time.
+IDLE_CHECK_SECONDS = 1.0
 # The broker refuses a batch with these reasons because of what is in it. The other records can be stored.
 RECORD_REASONS = ("KEY_REQUIRED", "RECORD_TOO_LARGE", "BATCH_TOO_LARGE", "RECORD_ID_TOO_LONG", "MALFORMED_RECORDS", "PARTITION_NOT_FOUND",
                   "SCHEMA_MISMATCH")
@@ -45,6 +47,8 @@ class Lane:
         self._name, self._epoch, self._topic_id = f"~{uuid.uuid4().hex}", 0, 0
         self._work = threading.Condition(self._lock)
         self._stream: Stream | None = None
+        self.server = self._connection.server
+        """The broker of its newest stream."""
         self.batches: collections.deque[Batch] = collections.deque()
         self._filling: dict[int | None, Batch] = {}
         self._sequences: dict[int | None, int] = {}
@@ -99,6 +103,10 @@ class Lane:
 
     def wake(self) -> None:
         self._work.notify()
+        self.wake_stream()
+
+    def wake_stream(self) -> None:
+        """It needs no lock."""
         if stream := self._stream:
             stream.wake()
 
@@ -126,9 +134,12 @@ class Lane:
                 if self._rested:
                     self._rested.set_result(None)
                     self._rested = None
-                if self.error or self._producer._is_closed:
+                if self.error:
                     return False
-                self._work.wait()
+                if self._producer._is_closed:
+                    del self._producer._lanes[self._topic, self._is_routed]
+                    return False
+                self._work.wait(IDLE_CHECK_SECONDS)
             return True
 
     def _deadline(self) -> float:
@@ -139,6 +150,7 @@ class Lane:
         opening = pb.ProduceStreamOpen(topic=self._topic, producer_id=self._name, producer_epoch=self._epoch)
         stream = self._stream = Stream(self._connection, "ProducerService/ProduceStream", pb.ProduceStreamRequest(open=opening),
                                        pb.ProduceStreamResponse)
+        self.server = stream.server
         self._sent, is_open, is_leaving, heard_time = 0, False, False, time.monotonic()
         try:
             while not (is_leaving and self._sent == 0):
@@ -159,7 +171,7 @@ class Lane:
                     if self._producer._is_closed or self._rested:
                         return
                     if not is_leaving:
-                        yield stream.arrival(None)
+                        yield stream.arrival(IDLE_CHECK_SECONDS)
                     heard_time = time.monotonic()
                 elif not (is_leaving and self._sent == 0):
                     yield stream.arrival(self._patience(stream, heard_time))
@@ -176,9 +188,9 @@ class Lane:
         """How long to wait for the next answer."""
         now = time.monotonic()
         if now >= self._deadline():
-            raise errors.make(f"{stream.server} did not answer within {self._connection.timeout:g} s", "DEADLINE_EXCEEDED")
+            raise self._connection.unanswered(stream.server)
         if now >= heard_time + SLOW_SECONDS:
-            self._outage.note(f"{stream.server} has not answered", heard_time)
+            self._outage.note(self._connection.silence_of(stream.server), heard_time)
         return min(1.0, self._deadline() - now)
 
     def _handle(self, answer: pb.ProduceStreamResponse) -> None:

@@ -4,6 +4,7 @@
 import concurrent.futures
 import threading
 import time
+import weakref
 
 from . import _process, errors
 from ._batch import Batch, Delivery
@@ -20,6 +21,40 @@ OWN_BATCHES = 4
 RECORD_OVERHEAD_BYTES = 64
 # Each failure is logged. So many are also kept for `flush` and `close`.
 UNSEEN_FAILURES_MAX = 1000
+# So many dropped producers are kept for their failures, which the client's `close` raises.
+FAILED_PRODUCERS_MAX = 16
+
+
+class ProducerHandle:
+    """What the program holds. Lanes, client and exit hook hold only the core, so that it learns when the program has dropped this."""
+
+    def __init__(self, connection: Connection, *, compression: Compression = "none") -> None:
+        """Batches records, and stores each once and in order, across failovers. Keep it for many records, or use `client.send`."""
+        _forget_dropped(connection)
+        self._core = ProducerCore(connection, compression)
+        weakref.finalize(self, self._core._drop).atexit = False
+
+    def _flush(self) -> Steps[None]:
+        """Waits until all records sent so far are stored, or raises the first error that no `result()` has shown."""
+        return self._core._flush()
+
+    def _close(self) -> Steps[None]:
+        """Flushes, and ends the streams."""
+        return self._core._close()
+
+
+def _forget_dropped(connection: Connection) -> None:
+    """Frees the dropped producers that have nothing left to send or to raise."""
+    failed = 0
+    for child in list(connection.children):
+        if isinstance(child, ProducerCore) and child._is_dropped:
+            with child._lock:
+                if child._lanes:
+                    continue
+                has_failed = any(not batch.is_reported for batch in child._failed)
+            failed += has_failed
+            if not has_failed or failed > FAILED_PRODUCERS_MAX:
+                child._unregister()
 
 
 class ProducerCore:
@@ -28,10 +63,9 @@ class ProducerCore:
     _is_shared = False
     """Whether its callers are unrelated, so that `send` raises no error of earlier records."""
 
-    def __init__(self, connection: Connection, *, compression: Compression = "none") -> None:
-        """Batches records, and stores each once and in order, across failovers."""
+    def __init__(self, connection: Connection, compression: Compression) -> None:
         self._connection, self._rules, self._compression = connection, connection.rules, check_compression(compression)
-        self._is_closed = False
+        self._is_closed = self._is_dropped = False
         self._reset()
         connection.children.add(self)
         _process.producers.add(self)
@@ -96,8 +130,8 @@ class ProducerCore:
 
     def _timed_out(self, topic: str, lane: Lane) -> AlmadiaError:
         what = "had no room for the record" if lane.max_batch_bytes else "reached no broker"
-        return (lane.last_error or errors.make(f"The producer of {topic!r} {what} within {self._connection.timeout:g} s",
-                                               "DEADLINE_EXCEEDED")).with_outcome(False)
+        message = f"The producer of {topic!r} {what} within {self._connection.timeout:g} s"
+        return (lane.last_error or self._connection.unanswered(lane.server, message)).with_outcome(False)
 
     def _await_batches(self) -> Steps[None]:
         with self._lock:
@@ -106,22 +140,29 @@ class ProducerCore:
             yield from batch.ended()
 
     def _flush(self) -> Steps[None]:
-        """Waits until all records sent so far are stored, or raises the first error that no `result()` has shown."""
         yield from self._await_batches()
         with self._lock:
             self._raise_failure()
 
     def _close(self) -> Steps[None]:
-        """Flushes, and ends the streams."""
         with self._lock:
             self._is_closed = self._is_halted = True
             for lane in self._lanes.values():
                 lane.wake()
         # If the wait is interrupted, the client's close or the exit still flushes.
         yield from self._await_batches()
+        self._unregister()
+        yield from self._flush()
+
+    def _drop(self) -> None:
+        """Lets each lane end once its records are stored. The garbage collector may call it in a thread that holds the lock."""
+        self._is_dropped = self._is_closed = self._is_halted = True
+        for lane in self._lanes.copy().values():
+            lane.wake_stream()
+
+    def _unregister(self) -> None:
         self._connection.children.discard(self)
         _process.producers.discard(self)
-        yield from self._flush()
 
     def _drain(self) -> None:
         run(self._await_batches())

@@ -80,8 +80,12 @@ class Source(abc.ABC):
         return None
 
     def _arrival(self, stream: Stream, deadline: float = math.inf) -> Wait:
+        is_overdue = not self._has_reached and not stream.inbox and time.monotonic() >= self._open_time + self._connection.timeout
+        if is_overdue and self._connection.limit_advice(stream.server):  # gRPC would queue the stream for ever.
+            self._drop()
+            raise self._connection.unanswered(stream.server).with_outcome(False)
         if not self._has_answered and time.monotonic() >= self._open_time + SLOW_SECONDS:
-            self._outage.note(f"{stream.server} has not answered", self._open_time)
+            self._outage.note(self._connection.silence_of(stream.server), self._open_time)
         return stream.arrival(min(1.0, deadline - time.monotonic()))
 
     def _is_idle(self) -> bool:
