@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A real broker for tests.
-import { spawn } from 'node:child_process';
-import { createInterface } from 'node:readline';
-
-const START_MS = 120_000;
-const STOP_MS = 30_000;
+// Real brokers for tests.
+import { Launcher } from './launcher';
 
 export interface DevBroker {
   /** The address for `new Client`. */
@@ -15,27 +11,66 @@ export interface DevBroker {
   stop(): Promise<void>;
 }
 
+/**
+ * Brokers with ids from 1. `server` and `kafkaServer` have all their addresses in that order, separated by commas.
+ * A method resolves when its fault is in effect.
+ */
+export interface DevCluster extends DevBroker {
+  httpUrls: string[];
+  /** Cuts its links to the other brokers. Clients still reach it. */
+  isolate(broker: number): Promise<void>;
+  /** Cuts the links between two sets of brokers. */
+  split(one: number[], other: number[]): Promise<void>;
+  delay(broker: number, delayMs: number): Promise<void>;
+  /** Clients' writes through it take effect, and their answers are dropped. */
+  loseAnswers(broker: number): Promise<void>;
+  /** Ends cuts, delays and lost answers. It starts and resumes no broker. */
+  heal(): Promise<void>;
+  kill(broker: number): Promise<void>;
+  /** Starts a killed broker with its data and addresses. */
+  start(broker: number): Promise<void>;
+  /** Freezes its process. Its connections stay open. */
+  pause(broker: number): Promise<void>;
+  resume(broker: number): Promise<void>;
+  /** Resolves when all running brokers are ready, and every partition has a leader. */
+  wait(): Promise<void>;
+  /** Ends all faults, and resolves when the cluster is whole. */
+  recover(): Promise<void>;
+}
+
+type Addresses = Omit<DevBroker, 'stop'>;
+
 /** Runs `almadia server --dev` on free ports. The command is ALMADIA, or `almadia` on the PATH. */
 export async function startBroker(...flags: string[]): Promise<DevBroker> {
-  const child = spawn(process.env.ALMADIA || 'almadia', ['server', '--dev', '--for-tests', ...flags]);
-  let said = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    said = (said + text).slice(-2000);
-  });
-  child.on('error', (error) => {
-    said = `${error.message}. Add the package's bin directory to the PATH, or set ALMADIA`;
-  });
-  const ended = new Promise<undefined>((resolve) => child.on('close', () => resolve(undefined)));
-  const within = async <T>(ms: number, event: Promise<T>): Promise<T> => {
-    const watchdog = setTimeout(() => child.kill('SIGKILL'), ms);
-    return event.finally(() => clearTimeout(watchdog));
+  const launcher = new Launcher('the broker', ['server', '--dev', '--for-tests', ...flags]);
+  return { ...(await launcher.addresses<Addresses>()), stop: () => launcher.stop() };
+}
+
+/** Runs `almadia chaos cluster`, which has three brokers by default. It finds the command as `startBroker` does. */
+export async function startCluster(...flags: string[]): Promise<DevCluster> {
+  const advice = 'Check the flags, and that `almadia --version` is 0.5.0 or newer: older ones lack `chaos cluster`';
+  const launcher = new Launcher('the cluster', ['chaos', 'cluster', ...flags], advice);
+  const cluster: DevCluster = {
+    ...(await launcher.addresses<Addresses & { httpUrls: string[] }>()),
+    isolate: (broker) => launcher.ask(`isolate ${broker}`),
+    split: (one, other) => launcher.ask(`split ${one} ${other}`),
+    delay: (broker, delayMs) => launcher.ask(`delay ${broker} ${Math.ceil(delayMs)}ms`),
+    loseAnswers: (broker) => launcher.ask(`lose-answers ${broker}`),
+    heal: () => launcher.ask('heal'),
+    kill: (broker) => launcher.ask(`kill ${broker}`),
+    start: (broker) => launcher.ask(`start ${broker}`),
+    pause: (broker) => launcher.ask(`pause ${broker}`),
+    resume: (broker) => launcher.ask(`resume ${broker}`),
+    wait: () => launcher.ask('wait'),
+    stop: () => launcher.stop(),
+    async recover() {
+      await cluster.heal();
+      for (let broker = 1; broker <= cluster.httpUrls.length; broker++) {
+        await cluster.start(broker);
+        await cluster.resume(broker);
+      }
+      await cluster.wait();
+    },
   };
-  const firstLine = new Promise<string>((resolve) => createInterface(child.stdout).once('line', resolve));
-  const line = await within(START_MS, Promise.race([firstLine, ended]));
-  if (!line) throw new Error(`the broker did not start: ${said}`);
-  const stop = () => {
-    child.stdin.end();
-    return within(STOP_MS, ended);
-  };
-  return { ...JSON.parse(line), stop };
+  return cluster;
 }

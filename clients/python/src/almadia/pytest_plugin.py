@@ -6,7 +6,7 @@ from typing import Iterator
 import pytest
 
 from . import Client
-from .testing import DevBroker
+from .testing import DevBroker, DevCluster
 
 
 @pytest.fixture(scope="session")
@@ -23,8 +23,43 @@ def almadia_client(almadia_broker: DevBroker) -> Iterator[Client]:
         with Client(almadia_broker.server) as client:
             yield client
     finally:
-        with Client(almadia_broker.server) as cleaner:
-            for group in cleaner.list_queue_groups():
-                cleaner.delete_queue_group(group.group)
-            for topic in cleaner.list_topics():
-                cleaner.delete_topic(topic.topic)
+        _delete_all(almadia_broker.server)
+
+
+@pytest.fixture(scope="session")
+def _almadia_idle_clusters() -> Iterator[list[DevCluster]]:
+    """Holds the cluster between two tests."""
+    idle: list[DevCluster] = []
+    yield idle
+    for cluster in idle:
+        cluster.stop()
+
+
+@pytest.fixture
+def almadia_cluster(_almadia_idle_clusters: list[DevCluster]) -> Iterator[DevCluster]:
+    """Three brokers that the test may cut off and kill. The next test gets them whole and empty, or else new ones."""
+    cluster = _almadia_idle_clusters.pop() if _almadia_idle_clusters else DevCluster()
+    yield cluster
+    try:
+        cluster.recover()
+        _delete_all(cluster.server)
+    except BaseException:
+        cluster.stop()
+        raise
+    _almadia_idle_clusters.append(cluster)
+
+
+@pytest.fixture
+def almadia_cluster_client(almadia_cluster: DevCluster) -> Iterator[Client]:
+    """A client of those brokers."""
+    with Client(almadia_cluster.server) as client:
+        yield client
+        almadia_cluster.recover()  # Closing flushes and commits, which needs a majority.
+
+
+def _delete_all(server: str) -> None:
+    with Client(server) as cleaner:
+        for group in cleaner.list_queue_groups():
+            cleaner.delete_queue_group(group.group)
+        for topic in cleaner.list_topics():
+            cleaner.delete_topic(topic.topic)
