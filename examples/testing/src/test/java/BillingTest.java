@@ -2,7 +2,6 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.almadia.client.ConsumerOptions;
-import dev.almadia.client.ProducerOptions;
 import dev.almadia.testkit.AlmadiaExtension;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -16,7 +15,7 @@ class BillingTest {
   @Test
   void anOrderIsBilled() {
     System.out.println("ready after " + (System.nanoTime() - LOADED_NANOS) / 1_000_000 + " ms");
-    almadia.client().producer("orders", ProducerOptions.defaults()).send("customer-7", "paid").join();
+    almadia.client().send("orders", "customer-7", "paid").join();
     try (var consumer = almadia.client().consumer(ConsumerOptions.of("billing", "orders"))) {
       assertEquals("paid", consumer.poll(Duration.ofSeconds(30)).get(0).valueText());
     }
