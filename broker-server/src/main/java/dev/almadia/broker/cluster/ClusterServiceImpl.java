@@ -85,7 +85,8 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
           "filters",
           "replica-reads",
           "subscribe-offsets",
-          "monitoring");
+          "monitoring",
+          "require-all-parts");
 
   /** Blockers shown per operation when the full list would be too large. */
   private static final int BLOCKERS_IN_LONG_LIST = 5;

@@ -42,10 +42,10 @@ import dev.almadia.broker.server.gate.AccessGate;
 import dev.almadia.broker.server.gate.FirstUse;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.QuotaGate;
+import dev.almadia.broker.transport.grpc.ReflectionService;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -261,7 +261,7 @@ public final class BrokerServices implements AutoCloseable {
   /** The services of the public port and gRPC's reflection. */
   List<ServerServiceDefinition> withReflection() {
     List<ServerServiceDefinition> all = new ArrayList<>(forClients);
-    all.add(gate.forClients(ProtoReflectionServiceV1.newInstance().bindService()));
+    all.add(gate.forClients(ReflectionService.create()));
     return all;
   }
 

@@ -323,30 +323,49 @@ class BrokerStartTest {
     }
   }
 
+  @Test
+  void reflectionDescribesTheDetailsOfErrors() throws Exception {
+    try (TestCluster cluster = cluster(folder, 1).startAll()) {
+      for (String symbol :
+          List.of(
+              "google.rpc.ErrorInfo", "google.rpc.RetryInfo", ServerReflectionGrpc.SERVICE_NAME)) {
+        var request = ServerReflectionRequest.newBuilder().setFileContainingSymbol(symbol);
+        assertThat(reflect(cluster, request).hasFileDescriptorResponse()).as(symbol).isTrue();
+      }
+    }
+  }
+
   private static List<String> services(TestCluster cluster) throws Exception {
-    CompletableFuture<List<String>> names = new CompletableFuture<>();
+    return reflect(cluster, ServerReflectionRequest.newBuilder().setListServices(""))
+        .getListServicesResponse()
+        .getServiceList()
+        .stream()
+        .map(service -> service.getName())
+        .toList();
+  }
+
+  private static ServerReflectionResponse reflect(
+      TestCluster cluster, ServerReflectionRequest.Builder request) throws Exception {
+    CompletableFuture<ServerReflectionResponse> answer = new CompletableFuture<>();
     StreamObserver<ServerReflectionRequest> ask =
         ServerReflectionGrpc.newStub(cluster.channel(1))
             .serverReflectionInfo(
                 new StreamObserver<>() {
                   @Override
                   public void onNext(ServerReflectionResponse response) {
-                    names.complete(
-                        response.getListServicesResponse().getServiceList().stream()
-                            .map(service -> service.getName())
-                            .toList());
+                    answer.complete(response);
                   }
 
                   @Override
                   public void onError(Throwable thrown) {
-                    names.completeExceptionally(thrown);
+                    answer.completeExceptionally(thrown);
                   }
 
                   @Override
                   public void onCompleted() {}
                 });
-    ask.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
-    List<String> found = names.get(HANG_MS, TimeUnit.MILLISECONDS);
+    ask.onNext(request.build());
+    ServerReflectionResponse found = answer.get(HANG_MS, TimeUnit.MILLISECONDS);
     ask.onCompleted();
     return found;
   }

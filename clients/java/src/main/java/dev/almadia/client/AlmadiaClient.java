@@ -281,8 +281,9 @@ public final class AlmadiaClient implements AutoCloseable {
 
   /**
    * Appends one batch and waits for the result. Retries on the next broker only if the batch was
-   * certainly not applied. A batch for several partitions can succeed in part, so check the outcome
-   * of each result.
+   * certainly not applied. A batch for several partitions can succeed in part, so set {@code
+   * require_all_parts}, or check the outcome of each result. Brokers of 0.4.0 and older ignore that
+   * field.
    *
    * @throws AlmadiaException on failure, with the write's outcome
    */

@@ -7,6 +7,8 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.producer.ProduceOutcome;
+import dev.almadia.broker.partition.core.producer.ProduceOutcome.Expectation;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.SequenceRange;
@@ -23,7 +25,7 @@ import dev.almadia.internal.v1.OpaqueProduceRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceResponse;
-import dev.almadia.v1.WriteOutcome;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -165,6 +167,17 @@ public final class ProduceHandler {
       return call.hop() == Hop.FORWARDED && request.hasForwarded() && request.hasPartition();
     }
 
+    Expectation expectation() {
+      if (!request.getTransaction().isEmpty()) {
+        return Expectation.ALL_STAGED;
+      }
+      // A batch for one partition has several parts if its duplicates are in former partitions.
+      if (request.getRequireAllParts() || request.hasPartition()) {
+        return Expectation.ALL_PARTS;
+      }
+      return claim.isNamed() ? Expectation.NOTHING_TO_RESEND : Expectation.ANY_PART;
+    }
+
     /**
      * Turns the checksum mismatch of a forwarded batch into a retryable error. The forwarder
      * checked the batch, so it was damaged between the brokers. A forwarder without message
@@ -201,8 +214,7 @@ public final class ProduceHandler {
       return;
     }
     List<AppendConditions> all = parts.stream().map(conditions).toList();
-    ResultCollector collector =
-        new ResultCollector(parts, all, incoming.request().hasPartition(), reply);
+    ResultCollector collector = new ResultCollector(parts, all, incoming.expectation(), reply);
     for (int item = 0; item < parts.size(); item++) {
       if (!collector.followsInPartition(item)) {
         writeFrom(item, incoming, collector);
@@ -304,7 +316,7 @@ public final class ProduceHandler {
   private static final class ResultCollector {
     private final List<BatchParts.Part> parts;
     private final List<AppendConditions> conditions;
-    private final boolean namesPartition;
+    private final Expectation expectation;
     private final CompletableFuture<ProduceResponse> reply;
     private final AtomicReferenceArray<AppendResult> results;
     private final AtomicInteger missing;
@@ -312,11 +324,11 @@ public final class ProduceHandler {
     private ResultCollector(
         List<BatchParts.Part> parts,
         List<AppendConditions> conditions,
-        boolean namesPartition,
+        Expectation expectation,
         CompletableFuture<ProduceResponse> reply) {
       this.parts = parts;
       this.conditions = conditions;
-      this.namesPartition = namesPartition;
+      this.expectation = expectation;
       this.reply = reply;
       this.results = new AtomicReferenceArray<>(parts.size());
       this.missing = new AtomicInteger(parts.size());
@@ -335,53 +347,34 @@ public final class ProduceHandler {
       }
     }
 
-    /**
-     * The call fails only if no part was applied. An unknown outcome takes precedence over other
-     * errors.
-     */
     private void finish() {
       ProduceResponse.Builder response = ProduceResponse.newBuilder();
-      BrokerError worst = null;
-      boolean applied = false;
+      List<BrokerError> failures = new ArrayList<>();
       for (int i = 0; i < parts.size(); i++) {
         BatchParts.Part part = parts.get(i);
         AppendResult result = results.get(i);
         if (result instanceof AppendResult.Failed failed) {
           BrokerError error = failed.error();
-          WriteOutcome outcome = AppendResult.outcomeOf(error);
-          if (worst == null || outcome == WriteOutcome.WRITE_OUTCOME_UNKNOWN) {
-            worst = error;
-          }
+          failures.add(error);
           response.addResults(
               part.inRequest(
                   PartitionResult.newBuilder()
                       .setPartition(part.partition())
                       .setRecordCount(part.batch().count())
-                      .setOutcome(outcome)
+                      .setOutcome(AppendResult.outcomeOf(error))
                       .setFailure(Statuses.toFailure(error))
                       .build()));
         } else {
-          applied = true;
           ProducerWrite producer = conditions.get(i).producer();
           SequenceRange range = producer == null ? null : producer.parts().get(0).range();
           AppliedParts.Batch batch = new AppliedParts.Batch(part.batch().count(), range);
           response.addAllResults(part.inRequest(AppliedParts.of(result, List.of(batch)).get(0)));
         }
       }
-      // A caller that overlooked one failed part would commit the others without it.
-      if (worst != null && (!applied || conditions.get(0).isStaged())) {
-        reply.completeExceptionally(new BrokerException(worst));
-      } else if (worst != null && namesPartition) {
-        // Its duplicates went to former partitions. Such a caller takes success for the whole
-        // batch.
-        reply.completeExceptionally(
-            new BrokerException(
-                BrokerError.of(
-                    ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
-                    "The batch was applied in part; the rest failed: " + worst.message())));
-      } else {
-        reply.complete(response.build());
-      }
+      ProduceOutcome.errorOf(expectation, failures, failures.size() < parts.size())
+          .ifPresentOrElse(
+              error -> reply.completeExceptionally(new BrokerException(error)),
+              () -> reply.complete(response.build()));
     }
   }
 }

@@ -16,6 +16,7 @@ import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.ForwardedSequences;
 import dev.almadia.internal.v1.OpaqueProduceRequest;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.OpenProducerRequest;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
@@ -292,6 +293,37 @@ class IdempotentProduceTest {
                         .build())
                 .build())
         .build();
+  }
+
+  @Test
+  void aLastingFailureOfOnePartFailsTheCallOnlyIfAllPartsAreRequired() throws Exception {
+    try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
+      cluster.createTopic("orders", 2);
+      var fenceInOne =
+          OpenProducerRequest.newBuilder().setTopic("orders").setProducerId("p").addPartitions(1);
+      var unused =
+          ProducerServiceGrpc.newBlockingStub(cluster.channel(1))
+              .withDeadlineAfter(HANG)
+              .openProducer(fenceInOne.build());
+      ProduceRequest.Builder both = request("p", 1, 20).clearPartition();
+      both.getBatchBuilder()
+          .getRecordsBuilder()
+          .getRecordsBuilderList()
+          .forEach(record -> record.setKey(record.getValue()));
+
+      assertThat(
+              refused(
+                  cluster,
+                  both.setRequireAllParts(true),
+                  ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
+                  Status.Code.UNKNOWN))
+          .containsEntry("outcome", "UNKNOWN")
+          .containsEntry("retry_class", "NO")
+          .containsEntry("part_reason", "PRODUCER_FENCED");
+      assertThat(produce(cluster, 1, both.setRequireAllParts(false)).getResultsList())
+          .extracting(PartitionResult::getOutcome)
+          .containsExactly(DUPLICATE, WriteOutcome.WRITE_OUTCOME_NOT_APPLIED);
+    }
   }
 
   @Test
