@@ -168,13 +168,16 @@ public final class WorkloadRun {
   }
 
   private WorkloadClient numbered(long pauseMillis) {
-    return switch (random.below(4)) {
+    return switch (random.below(5)) {
       case 0 ->
           new IdempotentUnaryClient(
               world.newCaller(), IdempotentUnaryClient.Style.draw(random, pauseMillis));
       case 1 ->
           new OpenedProducerClient(
               world.newCaller(), OpenedProducerClient.Style.draw(random, pauseMillis));
+      case 2 ->
+          new OpenedProducerClient(
+              world.newCaller(), OpenedProducerClient.Style.recipe(pauseMillis));
       default ->
           new IdempotentStreamClient(
               world.newCaller(), IdempotentStreamClient.Style.draw(random, pauseMillis));

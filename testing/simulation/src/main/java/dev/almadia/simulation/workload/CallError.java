@@ -122,7 +122,7 @@ public record CallError(
 
   /** Whether a pause and another try may help. */
   public boolean mayPass() {
-    ReasonInfo info = REASONS.get(reason);
+    ReasonInfo info = REASONS.get(cause());
     if (info != null) {
       return info.getRetry() == RetryClass.RETRY_CLASS_BACKOFF
           || info.getRetry() == RetryClass.RETRY_CLASS_REDIRECT
@@ -130,6 +130,17 @@ public record CallError(
           || info.getRetry() == RetryClass.RETRY_CLASS_OPERATOR;
     }
     return true;
+  }
+
+  /** The failed part's reason if a batch was applied in part, and otherwise the call's. */
+  public String cause() {
+    return metadata.getOrDefault("part_reason", reason);
+  }
+
+  /** Whether the API guide tells an idempotent producer to send the same request again. */
+  public boolean asksForResend() {
+    String retry = metadata.getOrDefault("retry_class", "");
+    return isOfLibrary() || retry.equals("BACKOFF") || retry.equals("IF_IDEMPOTENT");
   }
 
   /** Whether no broker said it: the connection broke, or the time was over. */

@@ -26,6 +26,7 @@ final class IdempotentProducer {
   private final Caller caller;
   private final String kind;
   private final InFlightBatch.Choice choice;
+  private final boolean requiresAllParts;
   private final RecordMaker maker;
 
   /** By topic id. */
@@ -33,9 +34,15 @@ final class IdempotentProducer {
 
   /** Creates a producer whose operations are counted under this kind. */
   IdempotentProducer(Caller caller, String kind, InFlightBatch.Choice choice) {
+    this(caller, kind, choice, false);
+  }
+
+  IdempotentProducer(
+      Caller caller, String kind, InFlightBatch.Choice choice, boolean requiresAllParts) {
     this.caller = caller;
     this.kind = kind;
     this.choice = choice;
+    this.requiresAllParts = requiresAllParts;
     this.maker = new RecordMaker(caller.process(), caller.client());
     this.session = caller.world().newSession();
     this.id = "producer-" + caller.client();
@@ -71,6 +78,7 @@ final class IdempotentProducer {
             .setBatch(batch.batch())
             .setProducerId(id)
             .setProducerEpoch(epoch)
+            .setRequireAllParts(requiresAllParts)
             .setFirstSequence(batch.firstSequence());
     Integer named = batch.namedPartition();
     if (named != null) {
@@ -83,7 +91,20 @@ final class IdempotentProducer {
         ask,
         ProducerServiceGrpc::newStub,
         (stub, out) -> stub.produce(request.build(), out),
-        response -> done.accept(batch.answered(response.getResultsList(), where), where),
+        response -> {
+          CallError ofPart = batch.answered(response.getResultsList(), where);
+          // A caller that trusts the success goes on with its next batch, and this part is lost.
+          if (ofPart != null && (requiresAllParts || ofPart.asksForResend())) {
+            caller
+                .world()
+                .responseChecks()
+                .broken(
+                    "G1",
+                    "an acknowledged batch is stored in all its parts",
+                    where + ": " + ofPart);
+          }
+          done.accept(ofPart, where);
+        },
         problem -> {
           batch.failed(problem);
           done.accept(problem, where);

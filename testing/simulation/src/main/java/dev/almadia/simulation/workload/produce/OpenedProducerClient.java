@@ -32,6 +32,7 @@ public final class OpenedProducerClient implements WorkloadClient {
    * @param givesUpShare how often it gives up what was not there when it opened again
    * @param onceMoreShare how often it sends again what is acknowledged
    * @param pauseMillis between two batches, on average
+   * @param followsRecipe it sets require_all_parts, and resends only as the retry class says
    */
   public record Style(
       InFlightBatch.Choice choice,
@@ -39,7 +40,8 @@ public final class OpenedProducerClient implements WorkloadClient {
       double reopenShare,
       double givesUpShare,
       double onceMoreShare,
-      long pauseMillis) {
+      long pauseMillis,
+      boolean followsRecipe) {
     public static Style draw(SimRandom random, long pauseMillis) {
       return new Style(
           random.pick(List.of(InFlightBatch.Choice.values())),
@@ -47,7 +49,16 @@ public final class OpenedProducerClient implements WorkloadClient {
           random.pick(List.of(0.0, 0.1, 0.5)),
           random.pick(List.of(0.0, 0.5)),
           random.pick(List.of(0.0, 0.1, 0.3)),
-          pauseMillis);
+          pauseMillis,
+          false);
+    }
+
+    /**
+     * Does what "Resends without duplicates" in docs/api.md says, and nothing else. Where that
+     * program would stop, this one starts anew.
+     */
+    public static Style recipe(long pauseMillis) {
+      return new Style(InFlightBatch.Choice.KEYED, true, 0, 0, 0, pauseMillis, true);
     }
   }
 
@@ -61,7 +72,7 @@ public final class OpenedProducerClient implements WorkloadClient {
   public OpenedProducerClient(Caller caller, Style style) {
     this.caller = caller;
     this.style = style;
-    this.producer = new IdempotentProducer(caller, KIND, style.choice());
+    this.producer = new IdempotentProducer(caller, KIND, style.choice(), style.followsRecipe());
     this.pace = new Pace(caller, style.pauseMillis(), this::produce);
   }
 
@@ -126,8 +137,9 @@ public final class OpenedProducerClient implements WorkloadClient {
   private void failed(
       SequenceTracker numbering, InFlightBatch batch, CallError problem, String where) {
     numbering.check(problem, false, where);
-    boolean fenced = problem.is("PRODUCER_FENCED");
-    if (caller.world().isStopping() || (!problem.mayPass() && !fenced)) {
+    boolean fenced = problem.cause().equals("PRODUCER_FENCED");
+    boolean goesOn = style.followsRecipe() ? problem.asksForResend() : problem.mayPass() || fenced;
+    if (caller.world().isStopping() || !goesOn) {
       numbering.abandon();
       busy = false;
     } else if (fenced || caller.random().chance(style.reopenShare())) {

@@ -224,12 +224,13 @@ final class SequenceTracker {
 
   /** Reports errors that a producer which follows the rules must never get. */
   void check(CallError problem, boolean mayBeFenced, String where) {
+    String cause = problem.cause();
     boolean isWrongNumber =
-        problem.is("SEQUENCE_GAP")
-            || problem.is("SEQUENCE_REGRESSED")
-            || problem.is("UNKNOWN_PRODUCER_EPOCH")
-            || problem.is("PRODUCER_NUMBERING_MIXED");
-    boolean isWronglyFenced = problem.is("PRODUCER_FENCED") && !mayBeFenced && !openingLost;
+        cause.equals("SEQUENCE_GAP")
+            || cause.equals("SEQUENCE_REGRESSED")
+            || cause.equals("UNKNOWN_PRODUCER_EPOCH")
+            || cause.equals("PRODUCER_NUMBERING_MIXED");
+    boolean isWronglyFenced = cause.equals("PRODUCER_FENCED") && !mayBeFenced && !openingLost;
     if (isWrongNumber || isWronglyFenced) {
       broken("a producer that keeps to the rules is served", where + ": " + problem);
     }
