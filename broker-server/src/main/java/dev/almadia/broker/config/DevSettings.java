@@ -2,18 +2,11 @@
 package dev.almadia.broker.config;
 
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -22,14 +15,6 @@ import java.util.stream.Stream;
  * created at their first use.
  */
 public final class DevSettings {
-  /**
-   * Systems give the ports above this range to outgoing connections, which could take that of a
-   * killed broker.
-   */
-  private static final int PORT_MIN = 15_000;
-
-  private static final int PORT_END = 32_000;
-  private static final int BINDS_MAX = 1_000;
   private static final List<Setting> PORTS =
       List.of(Setting.LISTEN, Setting.INTERNAL_LISTEN, Setting.HTTP_LISTEN, Setting.KAFKA_LISTEN);
 
@@ -52,13 +37,14 @@ public final class DevSettings {
    * little memory.
    */
   public static List<Map<String, String>> atFreePorts(List<Path> directories) throws IOException {
-    Iterator<Integer> ports = freePorts(directories.size() * PORTS.size()).iterator();
     List<Map<String, String>> brokers = new ArrayList<>();
     for (Path data : directories) {
       Map<String, String> settings = atUsualPorts(data);
       brokers.add(settings);
       settings.put(Setting.BROKER_ID.key(), String.valueOf(brokers.size()));
-      PORTS.forEach(port -> settings.put(port.key(), "127.0.0.1:" + ports.next()));
+      for (Setting port : PORTS) {
+        settings.put(port.key(), FreePorts.reserve().toString());
+      }
       Stream.of(
               Setting.TAIL_CACHE_BYTES,
               Setting.INFLIGHT_BYTES,
@@ -78,23 +64,5 @@ public final class DevSettings {
                     one.get(Setting.BROKER_ID.key()) + "=" + one.get(Setting.INTERNAL_LISTEN.key()))
             .collect(Collectors.joining(","));
     brokers.forEach(one -> one.putIfAbsent(Setting.INITIAL_BROKERS.key(), initial));
-  }
-
-  private static Set<Integer> freePorts(int count) throws IOException {
-    Set<Integer> ports = new LinkedHashSet<>();
-    for (int binds = 1; ports.size() < count; binds++) {
-      try (ServerSocket socket =
-          new ServerSocket(
-              ThreadLocalRandom.current().nextInt(PORT_MIN, PORT_END),
-              1,
-              InetAddress.getLoopbackAddress())) {
-        ports.add(socket.getLocalPort());
-      } catch (BindException taken) {
-        if (binds >= BINDS_MAX) {
-          throw taken;
-        }
-      }
-    }
-    return ports;
   }
 }

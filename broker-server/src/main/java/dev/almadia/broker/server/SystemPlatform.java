@@ -5,6 +5,7 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
+import dev.almadia.broker.loopback.PeerDoors;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.partition.tier.ObjectRequests;
@@ -166,7 +167,8 @@ public final class SystemPlatform implements Platform {
 
   @Override
   public ManagedChannel channel(Endpoint address) {
-    return PeerChannels.open(address, security.toBrokers(), loops.clients());
+    return PeerChannels.open(
+        PeerDoors.route(config.brokerId(), address), security.toBrokers(), loops.clients());
   }
 
   @Override

@@ -47,6 +47,7 @@ class ImportRulesTest {
           "core",
           "metadata",
           "config",
+          "loopback",
           "metrics",
           "security",
           "transport",

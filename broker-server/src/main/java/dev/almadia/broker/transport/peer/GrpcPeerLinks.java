@@ -5,6 +5,7 @@ import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.loopback.PeerDoors;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.transport.grpc.ChecksumChannel;
 import dev.almadia.broker.transport.grpc.GrpcLoops;
@@ -78,7 +79,9 @@ public final class GrpcPeerLinks implements PeerNetwork {
         peerContext,
         inbox,
         meters,
-        address -> OutboundPeer.nettyChannel(address, credentials, loops));
+        address ->
+            OutboundPeer.nettyChannel(
+                PeerDoors.route(peerContext.self(), address), credentials, loops));
   }
 
   /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.fault;
 
-import dev.almadia.chaos.site.Direction;
+import dev.almadia.broker.loopback.Direction;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;

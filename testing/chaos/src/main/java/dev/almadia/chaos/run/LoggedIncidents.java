@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Finds incidents in the brokers' logs, which outlive a kill as no counter does. One thread. */
-final class LoggedIncidents {
+public final class LoggedIncidents {
   /** The message in the text and JSON formats. A caller's error says "under incident". */
   private static final Pattern INCIDENT =
       Pattern.compile(
@@ -26,7 +26,7 @@ final class LoggedIncidents {
   private final Map<Path, Long> readBytes = new HashMap<>();
 
   /** Returns what was logged since the last call: one line for each log and place in the code. */
-  List<String> newIn(List<Path> logs) throws IOException {
+  public List<String> newIn(List<Path> logs) throws IOException {
     List<String> found = new ArrayList<>();
     for (Path log : logs) {
       Set<String> places = new HashSet<>();

@@ -25,6 +25,11 @@ final class BrokerHosts {
     library = FaultLibrary.compile(scratch);
   }
 
+  /** A directory that is removed with the site. */
+  Path scratch() {
+    return scratch;
+  }
+
   /** Makes the directory of the object store or of the source cluster. */
   Path makeDirectory(String name) throws IOException {
     Path place = spec.directory().resolve(name);

@@ -6,12 +6,12 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 
 /** Asks the servers of a site over HTTP whether they serve. */
-final class Health {
+public final class Health {
   private static final int WAIT_MILLIS = 1_000;
 
   private Health() {}
 
-  static boolean isReady(String broker) {
+  public static boolean isReady(String broker) {
     return succeeds("GET", broker + "/health/ready", WAIT_MILLIS);
   }
 

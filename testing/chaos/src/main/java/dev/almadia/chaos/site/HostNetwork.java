@@ -30,8 +30,8 @@ interface HostNetwork extends Network, AutoCloseable {
   /** Returns the prefix that makes a command run in the broker's network namespace. */
   List<String> entry(int broker);
 
-  /** Tells which processes there are, by broker; a killed one may still be among them. */
-  void running(Map<Integer, Long> processIds);
+  /** The variables that a broker needs to use this network. */
+  Map<String, String> environment();
 
   @Override
   void close();

@@ -34,7 +34,6 @@ final class LocalSite implements Site {
    */
   private final Map<Integer, List<String>> membership = new HashMap<>();
 
-  private final Map<Integer, Long> processIds = new HashMap<>();
   private @Nullable SourceCluster sourceCluster;
 
   // Set before the first broker is made.
@@ -146,10 +145,9 @@ final class LocalSite implements Site {
     command.addAll(membership.getOrDefault(broker, List.of()));
     Map<String, String> environment = new HashMap<>(spec.environment());
     environment.putAll(host.environment());
+    environment.putAll(network.environment());
     Process process = host.process().start(command, environment);
     cleanupLog.note(HostResource.of(process));
-    processIds.put(broker, process.pid());
-    network.running(Map.copyOf(processIds));
   }
 
   @Override

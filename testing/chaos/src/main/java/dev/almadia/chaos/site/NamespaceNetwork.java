@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
+import dev.almadia.broker.loopback.Direction;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -210,8 +211,8 @@ final class NamespaceNetwork implements HostNetwork {
   }
 
   @Override
-  public void running(Map<Integer, Long> processIds) {
-    // Addresses say who is who.
+  public Map<String, String> environment() {
+    return Map.of();
   }
 
   @Override

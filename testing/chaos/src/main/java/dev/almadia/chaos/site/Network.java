@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
+import dev.almadia.broker.loopback.LoopbackNetwork;
+
 /**
  * A site's network, with fault injection. Host 0 is this process; all other numbers are brokers. A
  * new setting for a direction replaces the previous one. Any thread.
  */
 public interface Network {
   /** The host number of this process's clients. */
-  int CLIENTS = 0;
+  int CLIENTS = LoopbackNetwork.CLIENTS;
 
   boolean canCut();
 

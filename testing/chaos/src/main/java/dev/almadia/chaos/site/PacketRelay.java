@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
+import dev.almadia.broker.loopback.Direction;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;

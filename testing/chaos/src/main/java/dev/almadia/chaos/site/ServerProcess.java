@@ -7,10 +7,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One broker or object store: at most one process at a time. Any thread. */
-final class ServerProcess {
+public final class ServerProcess {
   /** A killed process is gone at once, unless its disk hangs. */
   private static final Duration KILL_MAX = Duration.ofSeconds(60);
 
@@ -18,12 +19,12 @@ final class ServerProcess {
   private final Path log;
   private @Nullable Process process;
 
-  ServerProcess(String name, Path log) {
+  public ServerProcess(String name, Path log) {
     this.name = name;
     this.log = log;
   }
 
-  Path log() {
+  public Path log() {
     return log;
   }
 
@@ -31,7 +32,13 @@ final class ServerProcess {
     return process != null && process.isAlive();
   }
 
-  synchronized Process start(List<String> command, Map<String, String> environment) {
+  Process start(List<String> command, Map<String, String> environment) {
+    return start(command, environment, variable -> false);
+  }
+
+  /** Starts it without those variables of this process that are withheld. */
+  public synchronized Process start(
+      List<String> command, Map<String, String> environment, Predicate<String> isWithheld) {
     if (isRunning()) {
       throw new IllegalStateException(name + " runs already");
     }
@@ -40,6 +47,7 @@ final class ServerProcess {
             .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+    builder.environment().keySet().removeIf(isWithheld);
     builder.environment().putAll(environment);
     try {
       Process begun = builder.start();
@@ -57,7 +65,7 @@ final class ServerProcess {
     }
   }
 
-  void kill() {
+  public void kill() {
     beginKill();
     if (!awaitEnd(KILL_MAX)) {
       throw new SiteException(
@@ -80,7 +88,7 @@ final class ServerProcess {
   }
 
   /** STOP or CONT; nothing if it does not run. */
-  synchronized void signal(String signal) {
+  public synchronized void signal(String signal) {
     if (process != null && process.isAlive()) {
       // It may have ended since.
       boolean unused = Shell.succeeds("sh", "-c", "kill -" + signal + " " + process.pid());

@@ -5,11 +5,11 @@ package dev.almadia.chaos.site;
 public final class SiteException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  SiteException(String message) {
+  public SiteException(String message) {
     super(message);
   }
 
-  SiteException(String message, Throwable cause) {
+  public SiteException(String message, Throwable cause) {
     super(message + ": " + cause.getMessage(), cause);
   }
 }

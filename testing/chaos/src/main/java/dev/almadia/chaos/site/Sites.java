@@ -2,8 +2,9 @@
 package dev.almadia.chaos.site;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /** Creates sites. It first removes resources left behind by killed runs. */
 public final class Sites {
@@ -16,14 +17,14 @@ public final class Sites {
   public static Site open(SiteSpec spec) {
     return namespacesMissing().isPresent()
         ? openOnLoopback(spec)
-        : found(spec, NamespaceNetwork::open);
+        : found(spec, (cleanupLog, scratch) -> NamespaceNetwork.open(cleanupLog));
   }
 
   /**
    * On loopback, where every user may run brokers, but packets cannot be lost. No broker runs yet.
    */
   public static Site openOnLoopback(SiteSpec spec) {
-    return found(spec, cleanupLog -> new LoopbackNetwork());
+    return found(spec, (cleanupLog, scratch) -> new LoopbackHosts(scratch));
   }
 
   /**
@@ -34,12 +35,12 @@ public final class Sites {
     return NamespaceNetwork.missing();
   }
 
-  private static Site found(SiteSpec spec, Function<CleanupLog, HostNetwork> network) {
+  private static Site found(SiteSpec spec, BiFunction<CleanupLog, Path, HostNetwork> network) {
     CleanupLog cleanupLog = CleanupLog.open(CleanupLog.home());
     LocalSite site;
     try {
       BrokerHosts hosts = new BrokerHosts(spec, cleanupLog);
-      site = new LocalSite(spec, cleanupLog, network.apply(cleanupLog), hosts);
+      site = new LocalSite(spec, cleanupLog, network.apply(cleanupLog, hosts.scratch()), hosts);
     } catch (IOException e) {
       cleanupLog.close();
       throw new SiteException("cannot make a site in " + spec.directory(), e);

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
+import dev.almadia.broker.config.FreePorts;
+import dev.almadia.broker.loopback.Direction;
+import dev.almadia.broker.loopback.Proxy;
+import dev.almadia.broker.loopback.Trouble;
+import dev.almadia.broker.loopback.WriteDetector;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -85,7 +90,7 @@ public final class StoreServer {
   List<String> add(int broker, String host) throws IOException {
     ServerSocketChannel door = FreePorts.bind(InetAddress.getByName(host));
     String endpoint = "http://" + host + ":" + FreePorts.of(door);
-    proxy.open(door, STORE, port("s3.port"), port -> broker);
+    proxy.open(door, new Direction(broker, STORE), port("s3.port"), () -> WriteDetector.NONE);
     return List.of(
         "object-store=s3://" + BUCKET,
         "object-endpoint=" + endpoint,
@@ -140,17 +145,17 @@ public final class StoreServer {
 
   /** Holds back a broker's requests. They arrive late, after {@link #heal}. */
   public void cutRequests(int broker) {
-    proxy.trouble(new Direction(broker, STORE), new ProxyStream.Trouble(true, 0, 0));
+    proxy.trouble(new Direction(broker, STORE), Trouble.CUT);
   }
 
   /** Holds back the answers to a broker, whose requests still take effect. */
   public void cutAnswers(int broker) {
-    proxy.trouble(new Direction(STORE, broker), new ProxyStream.Trouble(true, 0, 0));
+    proxy.trouble(new Direction(STORE, broker), Trouble.CUT);
   }
 
   /** Delays the answers to a broker by one to two times so long. */
   public void delay(int broker, int millis) {
-    proxy.trouble(new Direction(STORE, broker), new ProxyStream.Trouble(false, millis, millis));
+    proxy.trouble(new Direction(STORE, broker), new Trouble(false, millis, millis));
   }
 
   /** Ends cuts and delays. */

@@ -3,7 +3,7 @@ package dev.almadia.chaos.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.chaos.site.Direction;
+import dev.almadia.broker.loopback.Direction;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.site;
 
+import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.loopback.PeerDoors;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -25,6 +27,8 @@ import java.util.Map;
 public final class EchoBroker {
   private static final String SILENCE = "silence";
 
+  private static int id;
+
   private EchoBroker() {}
 
   /** The command of a site for it. */
@@ -46,6 +50,7 @@ public final class EchoBroker {
     for (int i = 0; i < args.length; i += 2) {
       flags.put(args[i], args[i + 1]);
     }
+    id = Integer.parseInt(flags.get("--broker-id"));
     Path data = Path.of(flags.get("--data"));
     serve(flags.get("--internal-listen"), data);
     serve(flags.get("--listen"), data);
@@ -95,7 +100,11 @@ public final class EchoBroker {
     try {
       return switch (order[0]) {
         case "echo" -> order[1];
-        case "ask" -> ask(order[1], "echo " + order[2], Integer.parseInt(order[3]));
+        case "ask" ->
+            ask(
+                PeerDoors.route(id, Endpoint.parse(order[1])).toString(),
+                "echo " + order[2],
+                Integer.parseInt(order[3]));
         case "time" -> "" + System.currentTimeMillis();
         case "write", "sync" -> write(data.resolve(order[1]), order[2], order[0].equals("sync"));
         case "read" ->

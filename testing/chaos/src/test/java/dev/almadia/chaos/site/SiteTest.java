@@ -161,6 +161,10 @@ class SiteTest {
     site.start(third);
     awaitAnswer(third);
     assertThat(site.brokers()).containsExactly(1, 2, 3);
+
+    assertThat(hears(1, third)).isTrue();
+    site.network().cut(1, third);
+    assertThat(isDeaf(1, third)).isTrue();
   }
 
   @Test

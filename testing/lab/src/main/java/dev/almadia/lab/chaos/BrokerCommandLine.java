@@ -2,6 +2,7 @@
 package dev.almadia.lab.chaos;
 
 import dev.almadia.cli.Main;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +42,31 @@ final class BrokerCommandLine {
     }
     command.addAll(
         List.of("-cp", System.getProperty("java.class.path"), Main.class.getName(), "server"));
+    return command;
+  }
+
+  /**
+   * The command of a broker that must start quickly, and leave no file behind when it is killed.
+   *
+   * @param scratch gets the native libraries that it unpacks
+   */
+  static List<String> forTests(Path scratch) {
+    List<String> command = get(0);
+    command.addAll(
+        1,
+        List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-XX:ReservedCodeCacheSize=240m",
+            "-XX:-UsePerfData",
+            "-XX:MetaspaceSize=96m",
+            "-Djava.io.tmpdir=" + scratch));
+    // The launcher has chosen the class-data archive and Netty's options.
+    command.addAll(
+        1,
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+            .filter(
+                option -> option.matches("(-XX:SharedArchiveFile=|-Xlog:cds|-Dio\\.netty\\.).*"))
+            .toList());
     return command;
   }
 }

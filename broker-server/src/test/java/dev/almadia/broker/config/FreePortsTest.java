@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.chaos.site;
+package dev.almadia.broker.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

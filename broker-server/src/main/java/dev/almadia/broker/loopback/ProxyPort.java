@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.chaos.site;
+package dev.almadia.broker.loopback;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,10 +28,14 @@ final class ProxyPort {
 
   /** Joins two channels. Bytes flow once {@link #watch} is called on both. */
   static ProxyPort join(
-      Selector selector, SocketChannel opener, SocketChannel target, Direction way)
+      Selector selector,
+      SocketChannel opener,
+      SocketChannel target,
+      Direction way,
+      WriteDetector writes)
       throws IOException {
-    ProxyStream forth = new ProxyStream(way);
-    ProxyStream back = new ProxyStream(new Direction(way.to(), way.from()));
+    ProxyStream forth = new ProxyStream(way, writes);
+    ProxyStream back = new ProxyStream(new Direction(way.to(), way.from()), WriteDetector.NONE);
     ProxyPort first = new ProxyPort(selector, opener, forth, back);
     ProxyPort second = new ProxyPort(selector, target, back, forth);
     first.other = second;

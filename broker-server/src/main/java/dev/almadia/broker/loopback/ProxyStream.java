@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.chaos.site;
+package dev.almadia.broker.loopback;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,20 +17,41 @@ final class ProxyStream {
   /** Behind it the sender is no longer read, so that it feels the cut as a full window. */
   private static final int HELD_BYTES_MAX = 1 << 20;
 
-  /** One direction of a link is either cut or delayed. */
-  record Trouble(boolean cut, int delayMillis, int jitterMillis) {}
-
   private record Chunk(ByteBuffer bytes, long dueNanos) {}
 
   private final Direction way;
+  private final WriteDetector writes;
   private final Deque<Chunk> chunks = new ArrayDeque<>();
   private int heldBytes;
   private long lastDueNanos = System.nanoTime();
   private boolean sourceEnded;
   private boolean sinkFull;
+  private boolean muted;
 
-  ProxyStream(Direction way) {
+  ProxyStream(Direction way, WriteDetector writes) {
     this.way = way;
+    this.writes = writes;
+  }
+
+  boolean completesWrite(ByteBuffer bytes) {
+    return writes.completesWrite(bytes.duplicate());
+  }
+
+  /** Drops all later bytes. A stream cannot go on after a gap, so this is final. */
+  void mute() {
+    muted = true;
+  }
+
+  boolean isMuted() {
+    return muted;
+  }
+
+  /** Makes all delayed bytes due now. */
+  void endDelay() {
+    lastDueNanos = System.nanoTime();
+    for (int left = chunks.size(); left > 0; left--) {
+      chunks.add(new Chunk(chunks.remove().bytes(), lastDueNanos));
+    }
   }
 
   Direction way() {
@@ -65,6 +86,9 @@ final class ProxyStream {
 
   /** Takes bytes that came, and copies what it keeps. */
   void take(ByteBuffer bytes, ProxyPort sink, @Nullable Trouble trouble) throws IOException {
+    if (muted) {
+      return;
+    }
     if (trouble == null && chunks.isEmpty()) {
       sink.write(bytes);
     }

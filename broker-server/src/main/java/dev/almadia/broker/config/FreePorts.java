@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.chaos.site;
+package dev.almadia.broker.config;
 
+import com.google.common.net.InetAddresses;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -10,8 +11,13 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Finds ports for the servers of a site. */
-final class FreePorts {
+/** Finds ports for the servers of tests. Any thread. */
+public final class FreePorts {
+  /** The IPv4 address, even if the JVM prefers IPv6. */
+  public static final InetAddress LOOPBACK = InetAddresses.forString("127.0.0.1");
+
+  public static final int BACKLOG = 1_000;
+
   /**
    * Below the ports that systems give to outgoing connections: one of those could else take that of
    * a broker that is down.
@@ -31,7 +37,14 @@ final class FreePorts {
 
   private FreePorts() {}
 
-  static synchronized ServerSocketChannel bind(InetAddress address) throws IOException {
+  /** Returns an address on loopback for a server that binds it later. */
+  public static Endpoint reserve() throws IOException {
+    try (ServerSocketChannel channel = bind(LOOPBACK)) {
+      return new Endpoint(LOOPBACK.getHostAddress(), of(channel));
+    }
+  }
+
+  public static synchronized ServerSocketChannel bind(InetAddress address) throws IOException {
     IOException last = new IOException("none tried");
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       ServerSocketChannel channel = ServerSocketChannel.open();
@@ -41,7 +54,7 @@ final class FreePorts {
         if (CLAIMS.size() > CLAIMS_MAX) {
           CLAIMS.remove().close();
         }
-        return channel.bind(new InetSocketAddress(address, port), 1_000);
+        return channel.bind(new InetSocketAddress(address, port), BACKLOG);
       } catch (IOException e) {
         channel.close();
         last = e;
@@ -50,7 +63,7 @@ final class FreePorts {
     throw last;
   }
 
-  static int of(ServerSocketChannel channel) throws IOException {
+  public static int of(ServerSocketChannel channel) throws IOException {
     return ((InetSocketAddress) channel.getLocalAddress()).getPort();
   }
 }
