@@ -29,7 +29,7 @@ const call = (stub, method, request) => promisify(stub[method]).call(stub, reque
 async function stage(/** @type {Stub[]} */ [producer, transactions], /** @type {ConsumeRecords} */ part) {
   const records = part.batches.flatMap((batch) => batch.records.records).flatMap(transform);
   const { transaction } = await call(transactions, 'BeginTransaction', { group, timeout_ms: 15_000 });
-  const write = { topic: target, batch: { records: { records } }, transaction };
+  const write = { topic: target, batch: { records: { records } }, transaction, require_all_parts: true };
   /** @type {{ receipt: Buffer }[]} */
   const staged = records.length ? (await call(producer, 'Produce', write)).results : [];
   const offsets = [{ partition_session_id: part.partition_session_id, next_offset: part.next_offset }];
@@ -44,7 +44,8 @@ async function work(/** @type {string} */ server) {
   stream.write({ open: { group, member_id, topics: [source], delivery: 'DELIVERY_MODE_EXACTLY_ONCE' } });
   stream.write({ credit: { bytes: 1 << 17 } });
   try {
-    for await (const { records, revoking, partition_error, going_away } of stream) {
+    for await (const { opened, records, revoking, partition_error, going_away } of stream) {
+      if (opened?.missing_topics.length) console.error(`${member_id} waits for the topic ${source}, which does not exist`);
       if (records) stream.write({ commit: await stage(writers, records) });
       if (records) stream.write({ credit: { bytes: records.charged_bytes } });
       // The partition's last commit precedes this message in the stream.

@@ -8,7 +8,8 @@ const [server, topic, ca, tokenFile] = process.argv.slice(2);
 const client = new Client(server, { ca, token: () => readFile(tokenFile, 'utf8') });
 
 async function main() {
-  const delivery = await client.producer().send(topic, 'node');
+  const producer = client.producer();
+  const delivery = await producer.send(topic, 'node');
   console.log(`node: logged in with a token and wrote offset ${(await delivery.result()).offset}`);
 }
 

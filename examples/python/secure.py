@@ -8,6 +8,6 @@ import almadia
 server, topic, ca_file, token_file = sys.argv[1:]
 
 # The file is read for each call, so a renewed token needs no restart.
-with almadia.Client(server, ca=ca_file, token=pathlib.Path(token_file).read_text) as client:
-    stored = client.producer().send(topic, "python").result()
+with almadia.Client(server, ca=ca_file, token=pathlib.Path(token_file).read_text) as client, client.producer() as producer:
+    stored = producer.send(topic, "python").result()
     print(f"python: logged in with a token and wrote offset {stored.offset}")

@@ -32,8 +32,9 @@ def batch_of(values: Iterable[str]) -> dict[str, object]:
 class JsonApi:
     """With `certs` it uses HTTPS, and logs in with the token or else with the certificate of that directory."""
 
-    def __init__(self, cluster: Cluster, broker: int = 1, certs: pathlib.Path | None = None, token: str = "") -> None:
-        self.url = f"{'https' if certs else 'http'}://127.0.0.1:{cluster.http[broker]}"
+    def __init__(self, cluster: Cluster | str, broker: int = 1, certs: pathlib.Path | None = None, token: str = "") -> None:
+        """A string in place of the cluster is the URL of a broker."""
+        self.url = cluster if isinstance(cluster, str) else f"{'https' if certs else 'http'}://127.0.0.1:{cluster.http[broker]}"
         self.headers = {"content-type": "application/json"} | ({"authorization": f"Bearer {token}"} if token else {})
         self.tls = ssl.create_default_context(cafile=certs / "ca.crt") if certs else None
         if certs and self.tls and not token:
