@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.v1.SchemaType;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** A schema with its references resolved. It is immutable, and threads may share it. */
 public interface ParsedSchema {
@@ -62,6 +63,13 @@ public interface ParsedSchema {
 
   /** Turns one JSON document into a payload that {@link #check} accepts. */
   ByteString encode(String json, List<Integer> message) throws MismatchException;
+
+  /**
+   * What {@link #encode} takes for a top-level field.
+   *
+   * @param field null for the whole document
+   */
+  FieldType typeOf(@Nullable String field, List<Integer> message) throws MismatchException;
 
   /**
    * The indexes of a Protobuf message.

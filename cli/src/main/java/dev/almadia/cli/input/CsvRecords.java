@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.input;
 
-import com.google.gson.JsonObject;
+import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvRecord;
 import dev.almadia.cli.common.Errors;
-import dev.almadia.cli.text.Json;
 import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TextReader;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one record per row of a CSV or similarly delimited file with a header. One column may be
  * the key. If one column is the value, the others become headers; otherwise the value is a JSON
- * object of the cells. Cells stay text, as written. Only the current row is in memory. One thread.
+ * object of the cells. {@link CsvCells} gives them their types. Only the current row is in memory.
+ * One thread.
  */
 public final class CsvRecords implements RecordInput {
   /** How the parser says where a problem is. */
@@ -39,6 +40,7 @@ public final class CsvRecords implements RecordInput {
   private final @Nullable String valueName;
   private final Consumer<String> notes;
   private final LineWarnings remarks;
+  private CsvCells types = CsvCells.TEXT;
   private @Nullable Rows rows;
 
   /**
@@ -60,6 +62,12 @@ public final class CsvRecords implements RecordInput {
     this.valueName = valueName;
     this.notes = notes;
     this.remarks = new LineWarnings(notes);
+  }
+
+  /** Gives the cells the types of schemas. Otherwise they stay text. */
+  public CsvRecords withTypes(CsvCells cells) {
+    types = cells;
+    return this;
   }
 
   /** Holds the state after the header was found. */
@@ -132,7 +140,7 @@ public final class CsvRecords implements RecordInput {
     }
   }
 
-  private Item item(Rows known, CsvRecord row) throws BadInputException {
+  private Item item(Rows known, CsvRecord row) throws IOException {
     List<String> names = known.table().names();
     List<String> cells = row.getFields();
     long lineNumber = row.getStartingLineNumber();
@@ -140,23 +148,25 @@ public final class CsvRecords implements RecordInput {
       throw CsvLayout.misfit(lineNumber, cells, known.table().headerLineNumber(), names);
     }
     Record.Builder record = Record.newBuilder();
-    JsonObject rest = new JsonObject();
+    StringWriter value = new StringWriter();
+    JsonWriter fields = new JsonWriter(value).beginObject();
     int empty = 0;
     for (int i = 0; i < names.size(); i++) {
       String cell = cells.get(i);
       empty += cell.isBlank() ? 1 : 0;
-      if (i == known.key()) {
-        record.setKey(ByteString.copyFromUtf8(cell));
-      } else if (i == known.value()) {
-        record.setValue(ByteString.copyFromUtf8(cell));
-      } else if (i == 0 || !names.get(i).isEmpty()) {
-        // The row numbers of a data frame have no name.
-        String name = names.get(i).isEmpty() ? "column1" : names.get(i);
-        if (known.value() < 0) {
-          rest.addProperty(name, cell);
-        } else {
-          ByteString bytes = ByteString.copyFromUtf8(cell);
-          record.addHeaders(Header.newBuilder().setKey(name).setValue(bytes));
+      if (i == 0 || !names.get(i).isEmpty()) {
+        try {
+          put(known, i, cell, record, fields);
+        } catch (IllegalArgumentException e) {
+          throw new BadInputException(
+              lineNumber,
+              String.format(
+                  Locale.ROOT,
+                  "'%s' in column '%s' %s",
+                  Errors.oneLine(cell),
+                  Errors.oneLine(names.get(i)),
+                  e.getMessage()),
+              text.isOpen());
         }
       } else if (!cell.isBlank()) {
         throw new BadInputException(
@@ -170,9 +180,10 @@ public final class CsvRecords implements RecordInput {
       }
     }
     if (known.value() < 0) {
-      record.setValue(ByteString.copyFromUtf8(Json.compact(rest)));
+      fields.endObject();
+      record.setValue(ByteString.copyFromUtf8(value.toString()));
     }
-    if (record.hasKey() && record.getKey().isEmpty()) {
+    if (record.hasKey() && cells.get(known.key()).isEmpty()) {
       remarks.add(lineNumber, "its key is empty");
     }
     if (names.size() > 2 && empty * 3 >= names.size() * 2) {
@@ -180,6 +191,26 @@ public final class CsvRecords implements RecordInput {
           lineNumber, "most of its cells are empty; units, totals and notes are records too");
     }
     return new Item(record.build(), null, null, lineNumber, text.isOpen());
+  }
+
+  private void put(Rows known, int column, String cell, Record.Builder record, JsonWriter fields)
+      throws IOException {
+    String title = known.table().names().get(column);
+    // The row numbers of a data frame have no name.
+    String name = title.isEmpty() ? "column1" : title;
+    if (column == known.key()) {
+      record.setKey(ByteString.copyFromUtf8(types.key(cell)));
+    } else if (column == known.value()) {
+      record.setValue(ByteString.copyFromUtf8(types.value(cell)));
+    } else if (known.value() >= 0) {
+      record.addHeaders(Header.newBuilder().setKey(name).setValue(ByteString.copyFromUtf8(cell)));
+    }
+    if (known.value() < 0 && (column != known.key() || types.isField(name))) {
+      String json = types.field(name, cell);
+      if (json != null) {
+        fields.name(name).jsonValue(json);
+      }
+    }
   }
 
   private BadInputException malformed(String message) {

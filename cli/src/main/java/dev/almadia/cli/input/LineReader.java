@@ -11,12 +11,19 @@ import org.jspecify.annotations.Nullable;
 /** Reads lines as bytes, so that values which are not UTF-8 pass unchanged. One thread. */
 public final class LineReader {
   /** Above any record that a broker takes. */
-  private static final int LINE_BYTES_MAX = 16 << 20;
+  static final int LINE_BYTES_MAX = 16 << 20;
+
+  /** The control characters of text. Logs have escapes for their colors. */
+  private static final String TEXT_CONTROLS = "\t\n\f\r\033";
 
   private final InputStream in;
   private final byte[] buffer = new byte[64 << 10];
   private int position;
   private int limit;
+
+  /** How much of the buffer holds input, also after the end of the stream. */
+  private int filled;
+
   private long number;
   private boolean isOpen;
 
@@ -43,6 +50,7 @@ public final class LineReader {
       if (position == limit) {
         position = 0;
         limit = Math.max(0, in.read(buffer));
+        filled = Math.max(filled, limit);
         if (limit == 0) {
           isOpen |= isAny;
           return isAny ? withoutCarriageReturn(line) : null;
@@ -56,15 +64,30 @@ public final class LineReader {
       line.write(buffer, position, end - position);
       boolean isComplete = end < limit;
       position = isComplete ? end + 1 : end;
-      if (line.size() > LINE_BYTES_MAX) {
-        throw new BadInputException(
-            number,
-            "it is longer than " + Units.bytes(LINE_BYTES_MAX) + ", more than any broker takes");
-      }
+      checkLength(number, line.size());
       if (isComplete) {
         return withoutCarriageReturn(line);
       }
     }
+  }
+
+  static void checkLength(long lineNumber, int bytes) throws BadInputException {
+    if (bytes > LINE_BYTES_MAX) {
+      throw new BadInputException(
+          lineNumber,
+          "it is longer than " + Units.bytes(LINE_BYTES_MAX) + ", more than any broker takes");
+    }
+  }
+
+  /** Whether the bytes that were read last have control characters, other than a separator's. */
+  boolean looksBinary(String separator) {
+    String allowed = TEXT_CONTROLS + separator;
+    for (int i = 0; i < filled; i++) {
+      if (buffer[i] >= 0 && buffer[i] < ' ' && allowed.indexOf(buffer[i]) < 0) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static byte[] withoutCarriageReturn(ByteArrayOutputStream line) {

@@ -7,6 +7,7 @@ import dev.almadia.codec.text.InputEncoding;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.v1.Record;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -63,6 +64,14 @@ public final class TextRecords implements RecordInput {
       return null;
     }
     number++;
+    if (number == 1
+        && !isJson
+        && lines.looksBinary(
+            separator == null ? "" : new String(separator, StandardCharsets.UTF_8))) {
+      remarks.add(
+          number,
+          "the input looks binary, but is split into a record per line, without the line ends; --whole sends it as one record, byte for byte");
+    }
     ByteString bytes = ByteString.copyFrom(line);
     Record.Builder record = Record.newBuilder().setValue(bytes);
     int end = separator == null ? -1 : indexOf(line, separator);

@@ -2,11 +2,14 @@
 package dev.almadia.cli.produce;
 
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.input.CsvCells;
 import dev.almadia.cli.input.CsvLayout;
 import dev.almadia.cli.input.CsvRecords;
+import dev.almadia.cli.input.InputSchema;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TextReader;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +21,7 @@ final class CsvOptions {
       names = "--from-csv",
       description =
           "Read a table with a header, separated by commas, semicolons or tabs; each row"
-              + " becomes a record with its cells as a JSON object")
+              + " becomes a record with its cells as a JSON object. With --encode, the schema gives the cells their types")
   private boolean fromCsv;
 
   @Option(
@@ -45,6 +48,11 @@ final class CsvOptions {
       description = "With --from-csv: the number of the header line, if it is ambiguous")
   private @Nullable Long headerLine;
 
+  @Option(
+      names = "--decimal-comma",
+      description = "With --from-csv and --encode: numbers are written as 12,5")
+  private boolean hasDecimalComma;
+
   /** Whether the input is a table. */
   boolean isUsed() {
     return fromCsv;
@@ -55,7 +63,10 @@ final class CsvOptions {
    *
    * @throws CliException with one line
    */
-  void check(boolean isJson) {
+  void check(boolean isJson, boolean isEncoded) {
+    if (hasDecimalComma && !(fromCsv && isEncoded)) {
+      throw CliException.usage("--decimal-comma needs --from-csv and --encode");
+    }
     if (fromCsv && isJson) {
       throw CliException.usage("the input is either --from-json or --from-csv");
     }
@@ -73,15 +84,16 @@ final class CsvOptions {
     }
   }
 
-  RecordInput open(TextReader text, Consumer<String> notes) {
+  RecordInput open(TextReader text, Map<String, InputSchema> schemas, Consumer<String> notes) {
     Character separator =
         columnSeparator == null ? null : ProduceInput.unescaped(columnSeparator).charAt(0);
     List<String> columns = Stream.of(keyColumn, valueColumn).flatMap(Stream::ofNullable).toList();
     return new CsvRecords(
-        text,
-        new CsvLayout.Overrides(separator, headerLine == null ? 0 : headerLine, columns),
-        keyColumn,
-        valueColumn,
-        notes);
+            text,
+            new CsvLayout.Overrides(separator, headerLine == null ? 0 : headerLine, columns),
+            keyColumn,
+            valueColumn,
+            notes)
+        .withTypes(new CsvCells(schemas.get("key"), schemas.get("value"), hasDecimalComma));
   }
 }

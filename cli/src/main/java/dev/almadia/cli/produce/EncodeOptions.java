@@ -7,10 +7,6 @@ import dev.almadia.cli.schemas.SubjectConverter;
 import dev.almadia.v1.EncodeRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** Options of {@code produce} that turn JSON into the form of a schema. */
@@ -18,7 +14,7 @@ final class EncodeOptions {
   @Option(
       names = "--encode",
       description =
-          "Values are JSON: store them in the form of the topic's schema, with its id. Empty lines are skipped")
+          "Values are JSON: store them in the form of the topic's schema, with its id. A document may span lines, and all may be in one array")
   private boolean encodesValues;
 
   @Option(
@@ -64,15 +60,8 @@ final class EncodeOptions {
       description = "With --encode-key: as --message")
   private String keyMessage = "";
 
-  boolean encodesValues() {
-    return encodesValues;
-  }
-
-  /** The fields of a record that are JSON documents. */
-  Set<String> fields() {
-    return Stream.of(encodesKeys ? "key" : null, encodesValues ? "value" : null)
-        .filter(Objects::nonNull)
-        .collect(Collectors.toSet());
+  boolean isUsed() {
+    return encodesKeys || encodesValues;
   }
 
   void check(boolean resumes) {

@@ -4,6 +4,7 @@ package dev.almadia.cli.produce;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.input.InputSchema;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.SchemaClient;
 import dev.almadia.codec.text.BadInputException;
@@ -15,7 +16,10 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -67,24 +71,28 @@ final class EncodedInput implements RecordInput, AutoCloseable {
   /**
    * Fixes the versions for the whole run, and begins to read.
    *
+   * @param source opens the input, given the schemas of "key" and "value"
    * @param wanted for keys and values, without documents
    * @param withKey adds the key of the command line
    * @throws AlmadiaException if there is no such schema
    */
   EncodedInput(
-      RecordInput source,
+      Function<Map<String, InputSchema>, RecordInput> source,
       SchemaClient schemas,
       List<EncodeRequest> wanted,
       UnaryOperator<Item> withKey) {
     this.schemas = schemas;
     this.withKey = withKey;
+    Map<String, InputSchema> types = new HashMap<>();
     for (EncodeRequest request : wanted) {
       EncodeResponse found = schemas.encode(request);
-      parts.add(
-          new Part(
-              request.toBuilder().setVersion(found.getVersion()).build(), found.getSchemaId()));
+      Part part =
+          new Part(request.toBuilder().setVersion(found.getVersion()).build(), found.getSchemaId());
+      parts.add(part);
+      types.put(
+          part.field(), new RegisteredSchema(schemas, part.schemaId(), request.getMessageName()));
     }
-    this.ahead = InputThread.start(source);
+    this.ahead = InputThread.start(source.apply(types));
   }
 
   @Override

@@ -24,6 +24,7 @@ import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.Topic;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -53,6 +54,7 @@ import picocli.CommandLine.Parameters;
       "  echo 'customer-1:hello' | almadia produce orders --key-separator :",
       "  almadia produce orders --from-json --file examples/data/orders.jsonl",
       "  echo '{\"id\": 7}' | almadia produce orders --encode  # with its schema",
+      "  almadia produce images --file logo.png --whole  # one record",
       "  almadia produce orders --file day.txt --idempotent import --resume",
       "  almadia produce orders --file day.txt --record-id 'day-{line}'  # once",
       "  echo ada@example.com | almadia produce reminders --delay 1h",
@@ -154,11 +156,12 @@ public final class ProduceCommand extends ClientCommand {
     check();
     try (AlmadiaClient client = global.connect();
         Writer acks = acksFile == null ? Writer.nullWriter() : openAcks(acksFile)) {
-      RecordInput text = input.open(console, encoding);
+      InputStream bytes = input.open(console);
       Topic found = UsedTopics.get(client.admin(), topic);
       checkTopic(found);
       jobs.checkTopic(client, found);
-      RecordInput records = input.encoded(text, client.schemas(), encoding.requests(topic));
+      RecordInput records =
+          input.records(bytes, console, client.schemas(), encoding.requests(topic));
       DeliveryTally tally = new DeliveryTally(acksFile == null ? null : acks);
       long startNanos = System.nanoTime();
       Duration delivery = global.timeoutOr(DELIVERY_DEFAULT);
@@ -234,7 +237,7 @@ public final class ProduceCommand extends ClientCommand {
   }
 
   private void check() {
-    input.check();
+    input.check(encoding.isUsed());
     jobs.check();
     encoding.check(resume);
     if (resume && name == null) {
@@ -367,7 +370,7 @@ public final class ProduceCommand extends ClientCommand {
   /** Hidden while somebody types, whose line it would overwrite. */
   private Progress progress(DeliveryTally tally) {
     if (input.isTyped(console)) {
-      console.hint("each line that you type is a record; Ctrl-D ends");
+      console.hint(input.typingHint());
       return Progress.hidden(console);
     }
     return new Progress(console, global.color, "produce", -1, tally::acknowledged);
@@ -380,7 +383,7 @@ public final class ProduceCommand extends ClientCommand {
     if (item == null) {
       return null;
     }
-    RecordInput.Item complete = input.complete(item, partitions);
+    RecordInput.Item complete = input.complete(item, partitions, console);
     return complete.with(
         jobs.complete(complete.record(), console),
         before == null ? complete.partition() : Integer.valueOf(before.partition(complete)));
@@ -455,7 +458,7 @@ public final class ProduceCommand extends ClientCommand {
         (why.lineNumber() == 0
                 ? input.name() + " cannot be read: "
                 : "line " + why.lineNumber() + " is not a valid record: ")
-            + input.withName(why.problem())
+            + input.advice(why)
             + ("; " + others));
   }
 

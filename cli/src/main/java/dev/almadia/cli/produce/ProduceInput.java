@@ -5,8 +5,11 @@ import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.HeaderConverter;
+import dev.almadia.cli.input.InputSchema;
+import dev.almadia.cli.input.JsonDocuments;
 import dev.almadia.cli.input.LineReader;
 import dev.almadia.cli.input.TextRecords;
+import dev.almadia.cli.input.WholeInput;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.KeyHash;
 import dev.almadia.client.SchemaClient;
@@ -27,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -49,6 +53,11 @@ final class ProduceInput {
               + " \"headers\", \"timestamp\", \"recordId\", \"partition\"}, all optional; a"
               + " value that is not a string is stored as compact JSON")
   private boolean fromJson;
+
+  @Option(
+      names = "--whole",
+      description = "Send the whole file or standard input as one record, byte for byte")
+  private boolean whole;
 
   @Mixin private CsvOptions table;
 
@@ -142,9 +151,18 @@ final class ProduceInput {
     return file == null ? "standard input" : "'" + file + "'";
   }
 
-  /** Advice with the name of the file where it says FILE. */
-  String withName(String advice) {
-    return file == null ? advice : advice.replace("FILE", name());
+  /** What is wrong with the input and what to do, with the name of the file where it says FILE. */
+  String advice(BadInputException why) {
+    boolean isNoText =
+        why.lineNumber() == 0 && !whole && !fromJson && !table.isUsed() && encoded == null;
+    return (file == null ? why.problem() : why.problem().replace("FILE", name()))
+        + (isNoText ? "; or send it as one record with --whole" : "");
+  }
+
+  /** Tells a person at a terminal what becomes of the input. */
+  String typingHint() {
+    return (whole ? "all that you type is one record" : "each line that you type is a record")
+        + "; Ctrl-D ends";
   }
 
   /**
@@ -152,8 +170,12 @@ final class ProduceInput {
    *
    * @throws CliException with one line
    */
-  void check() {
-    table.check(fromJson);
+  void check(boolean isEncoded) {
+    table.check(fromJson, isEncoded);
+    if (whole && (fromJson || table.isUsed() || keySeparator != null)) {
+      throw CliException.usage(
+          "--whole does not split the input; leave out --from-json, --from-csv and --key-separator");
+    }
     if ((fromJson || table.isUsed()) && keySeparator != null) {
       throw CliException.usage(
           table.isUsed()
@@ -193,30 +215,42 @@ final class ProduceInput {
    *
    * @throws IOException if there is nothing that can be read
    */
-  RecordInput open(Console console, EncodeOptions encoding) throws IOException {
-    Counted counted = new Counted(file == null ? console.in() : Files.newInputStream(file));
-    stream = counted;
-    InputStream text = new InputEncoding(counted);
-    if (fromJson) {
-      return new JsonRecords(new TextReader(text)).withDocuments(encoding.fields());
-    }
-    if (table.isUsed()) {
-      return table.open(new TextReader(text), console::say);
-    }
-    String separator = keySeparator == null ? null : unescaped(keySeparator);
-    return new TextRecords(new LineReader(text), separator, encoding.encodesValues(), console::say);
+  InputStream open(Console console) throws IOException {
+    stream = new Counted(file == null ? console.in() : Files.newInputStream(file));
+    return stream;
   }
 
-  /** Lets the brokers encode the records of an input, if the options ask for that. */
-  RecordInput encoded(RecordInput records, SchemaClient schemas, List<EncodeRequest> requests) {
+  /** The records of an input. The brokers encode them, if the options ask for that. */
+  RecordInput records(
+      InputStream bytes, Console console, SchemaClient schemas, List<EncodeRequest> requests) {
     if (requests.isEmpty()) {
-      return records;
+      return parse(bytes, Map.of(), console);
     }
-    encoded = new EncodedInput(records, schemas, requests, this::withKey);
+    encoded =
+        new EncodedInput(types -> parse(bytes, types, console), schemas, requests, this::withKey);
     return encoded;
   }
 
-  /** Closes what {@link #open} and {@link #encoded} opened. */
+  private RecordInput parse(InputStream bytes, Map<String, InputSchema> schemas, Console console) {
+    InputStream text = new InputEncoding(bytes);
+    InputSchema values = schemas.get("value");
+    if (whole) {
+      return new WholeInput(values == null ? bytes : text);
+    }
+    if (fromJson) {
+      return new JsonRecords(new TextReader(text)).withDocuments(schemas.keySet());
+    }
+    if (table.isUsed()) {
+      return table.open(new TextReader(text), schemas, console::say);
+    }
+    if (values != null && keySeparator == null) {
+      return new JsonDocuments(text, values, console::say);
+    }
+    String separator = keySeparator == null ? null : unescaped(keySeparator);
+    return new TextRecords(new LineReader(text), separator, values != null, console::say);
+  }
+
+  /** Closes what {@link #open} and {@link #records} opened. */
   void close() throws IOException {
     if (encoded != null) {
       encoded.close();
@@ -241,7 +275,8 @@ final class ProduceInput {
    * @param partitions number of them in the topic
    * @throws BadInputException if it cannot have that
    */
-  RecordInput.Item complete(RecordInput.Item item, int partitions) throws BadInputException {
+  RecordInput.Item complete(RecordInput.Item item, int partitions, Console console)
+      throws BadInputException {
     Record record = withKey(item).record();
     String id = record.getRecordId().isEmpty() ? recordId : null;
     if (!headers.isEmpty() || id != null) {
@@ -254,7 +289,7 @@ final class ProduceInput {
     Integer named = item.partition() == null ? partition : item.partition();
     Integer before = item.copiedFrom();
     if (named == null && before != null) {
-      named = copied(record, before, partitions);
+      named = copied(record, before, partitions, console);
     }
     return item.with(record, named);
   }
@@ -263,14 +298,17 @@ final class ProduceInput {
    * Keys belong to other partitions where there are more or fewer of them: with the old numbers new
    * records of a key would be elsewhere than its copied ones. Records without a key stay in order.
    */
-  private @Nullable Integer copied(Record record, int before, int partitions) {
+  private @Nullable Integer copied(Record record, int before, int partitions, Console console) {
     if (keepPartitions) {
       return before;
     }
     if (!record.hasKey()) {
       return Math.floorMod(before, partitions);
     }
-    moved += KeyHash.partition(record.getKey(), partitions) == before ? 0 : 1;
+    if (KeyHash.partition(record.getKey(), partitions) != before && moved++ == 0) {
+      console.say(
+          "warning: keys are about to go to other partitions than they had, where updates and tombstones of their old producers may miss them; to restore a backup, load it into an empty topic with --keep-partitions");
+    }
     return null;
   }
 

@@ -11,6 +11,7 @@ import dev.almadia.client.KeyHash;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -121,5 +122,34 @@ class ProduceFilesTest {
     Files.write(plan, "\ufeff{\"plan\": []}".getBytes(java.nio.charset.StandardCharsets.UTF_16LE));
     run("", "partitions", "move", "--plan", plan.toString())
         .refuses(ExitCode.USAGE, "has no moves");
+  }
+
+  @Test
+  void aWholeFileIsOneRecordByteForByte() throws Exception {
+    List<String> files = List.of("0a0161100d", "efbbbf610d0a", "1f8b00ff", "");
+    for (String hex : files) {
+      Path file = Files.write(folder.resolve("one.bin"), HexFormat.of().parseHex(hex));
+      run("", "produce", "t", "--whole", "--file", file.toString()).succeeds();
+    }
+    assertThat(consumed("t", "%v{hex}\\n").lines()).containsExactlyElementsOf(files);
+    run("", "produce", "t", "--whole", "--from-csv").refuses(ExitCode.USAGE, "does not split");
+  }
+
+  @Test
+  void onlyBinaryInputGetsAHintBeforeItIsSplit() {
+    assertThat(run("\n\1a\20\r", "produce", "t").succeeds().err().lines())
+        .first()
+        .asString()
+        .contains("--whole");
+    run("PK\3\4", "produce", "t").refuses(ExitCode.FAILED, "--whole");
+    assertThat(run("k\1\33[1mé\t\r\n", "produce", "t", "--key-separator", "\1").succeeds().err())
+        .doesNotContain("--whole");
+  }
+
+  @Test
+  void theWarningOfMovedKeysDoesNotWaitForTheEndOfTheLoad() {
+    String copy = "{\"key\":\"a\",\"partition\":3,\"offset\":0}\nbroken";
+    assertThat(run(copy, "produce", "t", "--from-json", "--atomic").err())
+        .containsSubsequence("warning", "--keep-partitions", "nothing was sent");
   }
 }

@@ -4,6 +4,7 @@ package dev.almadia.schemas.avro;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.schemas.Comparison;
+import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** An Avro schema. Any thread may call it. */
 public final class AvroSchema implements ParsedSchema {
@@ -132,6 +134,11 @@ public final class AvroSchema implements ParsedSchema {
     } catch (Misfit e) {
       throw e.toMismatch();
     }
+  }
+
+  @Override
+  public FieldType typeOf(@Nullable String field, List<Integer> message) {
+    return FieldTypes.of(root, field);
   }
 
   @Override

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.schemas.json;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.schemas.Comparison;
+import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A JSON Schema of draft 4 to 2020-12. {@link Compiler} turns it into nodes with rules, {@link
@@ -119,9 +120,8 @@ public final class JsonSchema implements ParsedSchema {
 
   @Override
   public void check(ByteString payload, List<Integer> message) throws MismatchException {
-    JsonNode value = JsonReader.read(text(payload), false);
     new Validator(new Steps(STEPS_PER_RECORD + STEPS_PER_BYTE * payload.size()), true)
-        .check(root, value);
+        .check(root, JsonReader.read(text(payload), false));
   }
 
   /** Any JSON can be shown, so the record need not match. */
@@ -129,6 +129,11 @@ public final class JsonSchema implements ParsedSchema {
   public String decode(ByteString payload, List<Integer> message) throws MismatchException {
     JsonReader.scan(text(payload));
     return new String(JsonReader.compact(payload.toByteArray()), StandardCharsets.UTF_8);
+  }
+
+  @Override
+  public FieldType typeOf(@Nullable String field, List<Integer> message) throws MismatchException {
+    return FieldTypes.of(root, field);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.almadia.schemas.protobuf;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.schemas.Comparison;
+import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
@@ -118,6 +119,11 @@ public final class ProtobufSchema implements ParsedSchema {
       // The library refuses some values with unchecked exceptions, such as a Value that is NaN.
       throw Mismatch.ofLibrary(e).toException();
     }
+  }
+
+  @Override
+  public FieldType typeOf(@Nullable String field, List<Integer> message) throws MismatchException {
+    return FieldTypes.of(MessageIndexes.select(file(), message), field);
   }
 
   @Override

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.schemas.json;
+
+import dev.almadia.schemas.FieldType;
+import dev.almadia.schemas.FieldType.Form;
+import dev.almadia.schemas.MismatchException;
+import dev.almadia.schemas.SchemaLimits;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the types that a schema leaves to a property. It may name too many, but never too few. One
+ * thread.
+ */
+final class FieldTypes {
+  /** One more bit beside those of {@link Types}: no rule refuses a string for being empty. */
+  private static final int EMPTY = Types.ALL + 1;
+
+  private static final int ANY = Types.ALL | EMPTY;
+  private static final Map<Form, Integer> BITS =
+      Map.of(
+          Form.NULL,
+          Types.NULL,
+          Form.BOOLEAN,
+          Types.BOOLEAN,
+          Form.INTEGER,
+          Types.INTEGER,
+          Form.DECIMAL,
+          Types.FRACTION,
+          Form.STRING,
+          Types.STRING,
+          Form.EMPTY_STRING,
+          Types.STRING | EMPTY,
+          Form.ARRAY,
+          Types.ARRAY,
+          Form.OBJECT,
+          Types.OBJECT);
+
+  private final Steps steps = new Steps(Steps.MOST);
+  private boolean isDeclared;
+
+  private FieldTypes() {}
+
+  static FieldType of(Node root, @Nullable String field) throws MismatchException {
+    FieldTypes search = new FieldTypes();
+    try {
+      int types = search.types(root, field, 0);
+      Set<Form> forms = EnumSet.noneOf(Form.class);
+      BITS.forEach(
+          (form, bits) -> {
+            if ((types & bits) == bits) {
+              forms.add(form);
+            }
+          });
+      return new FieldType(forms, field == null || search.isDeclared);
+    } catch (Steps.Undecided e) {
+      throw new MismatchException("", "finding a property's type takes too many steps");
+    }
+  }
+
+  private int types(Node node, @Nullable String field, int level) {
+    int types = ANY;
+    if (level < SchemaLimits.LEVELS) {
+      for (Rule rule : node.rules) {
+        steps.take(1);
+        types &= types(rule, field, level + 1);
+      }
+    }
+    return types;
+  }
+
+  private int types(Rule rule, @Nullable String field, int level) {
+    if (rule instanceof Rule.Also also) {
+      return types(also.node(), field, level);
+    }
+    if (rule instanceof Rule.Choice choice) {
+      return choice.nodes().stream()
+          .mapToInt(node -> types(node, field, level))
+          .reduce(0, (a, b) -> a | b);
+    }
+    if (rule instanceof Rule.If branch) {
+      return types(branch.then(), field, level) | types(branch.otherwise(), field, level);
+    }
+    if (field == null) {
+      return ownTypes(rule);
+    }
+    if (rule instanceof Rule.Properties properties) {
+      isDeclared |= properties.named().containsKey(field);
+      return properties.of(field, steps).stream()
+          .mapToInt(node -> types(node, null, level))
+          .reduce(ANY, (a, b) -> a & b);
+    }
+    return (ownTypes(rule) & Types.OBJECT) == 0 ? 0 : ANY;
+  }
+
+  private int ownTypes(Rule rule) {
+    if (rule instanceof Rule.Type type) {
+      return type.types() | ((type.types() & Types.STRING) == 0 ? 0 : EMPTY);
+    }
+    if (rule instanceof Rule.Values values) {
+      return values.types() | (values.values().containsKey(Canonical.quote("")) ? EMPTY : 0);
+    }
+    boolean needsText =
+        (rule instanceof Rule.Size size && size.subject() == Types.STRING && !size.allows(0))
+            || (rule instanceof Rule.Matches matches && !matches.pattern().finds("", steps));
+    return needsText ? Types.ALL : ANY;
+  }
+}
