@@ -24,6 +24,7 @@ import dev.almadia.v1.RestoreGap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -65,16 +66,25 @@ final class BucketScan {
   }
 
   private long resolve(OffsetRange.Point point) {
+    if (point.countsRecords()) {
+      return new RecordCounter(this::scanOffsets, startOffset, endOffset).offsetOf(point);
+    }
     Position position = point.position();
     long found =
         position.hasOffset()
             ? position.getOffset()
-            : position.hasTailRecords()
-                ? endOffset - position.getTailRecords()
-                : position.hasTimestampMs()
-                    ? offsetOfTime(position.getTimestampMs())
-                    : position.hasLatest() ? endOffset : startOffset;
-    return Math.max(startOffset, found) + point.shift();
+            : position.hasTimestampMs()
+                ? offsetOfTime(position.getTimestampMs())
+                : position.hasLatest() ? endOffset : startOffset;
+    return Math.max(startOffset, found);
+  }
+
+  /** It reports no damage: the scan that prints the records does. */
+  private void scanOffsets(long from, long to, LongPredicate each) {
+    OffsetRange range = new OffsetRange(OffsetRange.at(from), OffsetRange.at(to));
+    var unused =
+        new BucketScan(store, saved, partition, range)
+            .run(read -> each.test(read.offset()), () -> true);
   }
 
   /** A segment that cannot be read may have the time, so the scan begins there. */

@@ -90,7 +90,9 @@ public final class ConsumeCommand extends ClientCommand {
       description = "The same as --offset start; with -g, as --from start")
   private boolean fromBeginning;
 
-  @Option(names = "--until-end", description = "Stop at the current end")
+  @Option(
+      names = "--until-end",
+      description = "Stop at the current end; use it with --offset or -g")
   private boolean untilEnd;
 
   @Option(
@@ -208,8 +210,8 @@ public final class ConsumeCommand extends ClientCommand {
     }
 
     @Override
-    public boolean wantsMore() {
-      return written < count;
+    public long wanted() {
+      return count - written;
     }
 
     @Override
@@ -257,6 +259,10 @@ public final class ConsumeCommand extends ClientCommand {
         ranges.runNewest(choices.skipsLost());
       } else {
         ranges.run(choices.skipsLost());
+      }
+      if (range == null && untilEnd) {
+        console.say(
+            "nothing was read, because consume starts at the end; add --offset start for all records, or --offset -10 -n 10 for the newest ten");
       }
       lines.end();
       return ExitCode.OK;

@@ -16,19 +16,17 @@ import dev.almadia.client.ConsumerOptions;
 import dev.almadia.client.GroupConsumer;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
-import dev.almadia.v1.CommittedOffset;
 import dev.almadia.v1.OnDataLoss;
-import dev.almadia.v1.ResolvedOffset;
+import dev.almadia.v1.Position;
+import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicPartition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -39,6 +37,9 @@ import picocli.CommandLine.Option;
 final class GroupReader {
   private static final Duration POLL = Duration.ofMillis(200);
   private static final long LEAVE_SECONDS_MAX = 10;
+
+  /** With --until-end each poll waits for its commit, so polls are large. */
+  private static final int UNTIL_END_POLL_RECORDS = 10_000;
 
   @Option(
       names = {"-g", "--group"},
@@ -66,9 +67,6 @@ final class GroupReader {
       description = "With -g: take back the partitions that a member with this id just had")
   @Nullable String memberId;
 
-  /** Offsets at which to stop, by partition; null to go on for ever. */
-  private @Nullable Map<TopicPartition, Long> ends;
-
   private volatile boolean isEnding;
 
   /** Refuses options that mean nothing without a group. */
@@ -95,7 +93,6 @@ final class GroupReader {
       }
       options = options.withInitialPosition(range.from().position());
     }
-    options = atMostOnce ? options.withAtMostOnce() : options;
     options = memberId == null ? options : options.withMemberId(memberId);
     if (!choices.maxStaleness().isZero()) {
       throw CliException.usage("a group reads from the leaders; leave out --max-staleness");
@@ -131,14 +128,47 @@ final class GroupReader {
         var unused = UsedTopics.get(client.admin(), topic);
       }
     }
-    if (untilEnd) {
-      ends = ends(client.admin(), topics);
+    if (untilEnd && isPattern(topics.get(0))) {
+      throw CliException.usage("--until-end needs names of topics, not a pattern");
     }
+    GroupOffsets offsets = new GroupOffsets(client.admin(), String.valueOf(group));
+    BrokerScan scan = new BrokerScan(client, sink::say);
+    Position initial = options.membership().getInitialPosition();
+    if (initial.hasTailRecords()) {
+      for (String topic : names(client.admin(), topics)) {
+        offsets.startAtTail(topic, new OffsetRange.Point(initial, 0), scan);
+      }
+    }
+    if (untilEnd) {
+      GroupEnd end = new GroupEnd(offsets, scan, topics, choices);
+      // Also for at most once: a broker would commit what it sends beyond the end.
+      join(client, options.withManualCommits().withPollRecords(UNTIL_END_POLL_RECORDS), end, sink);
+      end.commitGaps();
+    } else {
+      join(client, atMostOnce ? options.withAtMostOnce() : options, null, sink);
+    }
+  }
+
+  private static List<String> names(Admin admin, List<String> topics) {
+    if (!isPattern(topics.get(0))) {
+      return topics;
+    }
+    Pattern glob =
+        Pattern.compile(
+            Pattern.quote(topics.get(0)).replace("*", "\\E.*\\Q").replace("?", "\\E.\\Q"));
+    return admin.listTopics("").stream()
+        .map(Topic::getTopic)
+        .filter(glob.asMatchPredicate())
+        .toList();
+  }
+
+  private void join(
+      AlmadiaClient client, ConsumerOptions options, @Nullable GroupEnd end, RecordSink sink) {
     CountDownLatch left = new CountDownLatch(1);
     ExitHook leave = new ExitHook("almadia-leave-group", () -> awaitLeft(left));
     try (leave;
         GroupConsumer consumer = client.consumer(options)) {
-      read(client.admin(), consumer, sink);
+      read(consumer, end, sink);
     } finally {
       left.countDown();
     }
@@ -153,11 +183,17 @@ final class GroupReader {
     }
   }
 
-  private void read(Admin admin, GroupConsumer consumer, RecordSink sink) {
+  private void read(GroupConsumer consumer, @Nullable GroupEnd end, RecordSink sink) {
     boolean isRead = true;
     IdleHint idle = new IdleHint(consumer, sink);
     while (isRead && !isEnding && sink.wantsMore()) {
-      List<ConsumedRecord> records = consumer.poll(POLL);
+      List<ConsumedRecord> polled = consumer.poll(POLL);
+      List<ConsumedRecord> records = end == null ? polled : end.cut(polled, consumer);
+      if (end != null
+          && atMostOnce
+          && !maybeCommit(consumer, records.stream().limit(sink.wanted()).toList())) {
+        continue;
+      }
       List<ConsumedRecord> written = new ArrayList<>();
       for (ConsumedRecord record : records) {
         if (!sink.write(record.topic(), readOf(record))) {
@@ -166,10 +202,14 @@ final class GroupReader {
         written.add(record);
       }
       isRead = records.isEmpty() ? sink.hasReader() : sink.flush();
-      if (isRead && !written.isEmpty() && (written.size() < records.size() || isLast(sink))) {
+      if (isRead && end != null) {
+        boolean unused = maybeCommit(consumer, written);
+      } else if (isRead
+          && !written.isEmpty()
+          && (written.size() < records.size() || isLast(sink))) {
         consumer.commit(written);
       }
-      if (records.isEmpty() && isAtEnd(admin, consumer)) {
+      if (polled.isEmpty() && end != null && end.isReached()) {
         return;
       }
       idle.note(records.isEmpty());
@@ -190,54 +230,19 @@ final class GroupReader {
     return isEnding || !sink.wantsMore();
   }
 
-  private boolean isAtEnd(Admin admin, GroupConsumer consumer) {
-    Map<TopicPartition, Long> wanted = ends;
-    if (wanted == null) {
-      return false;
-    }
-    if (!atMostOnce) {
-      consumer.commit();
-    }
-    Map<TopicPartition, Long> committed = committed(admin, consumer.group(), wanted.keySet());
-    if (atMostOnce) {
-      // The broker commits before it sends, so committed records may still be on their way here.
-      consumer.positions().forEach((source, offset) -> committed.merge(source, offset, Math::min));
-    }
-    return wanted.entrySet().stream()
-        .allMatch(end -> committed.getOrDefault(end.getKey(), -1L) >= end.getValue());
-  }
-
-  private static Map<TopicPartition, Long> committed(
-      Admin admin, String group, Collection<TopicPartition> partitions) {
-    Map<TopicPartition, Long> committed = new HashMap<>();
+  /** False if the partition was lost, which the listener reports. */
+  private static boolean maybeCommit(GroupConsumer consumer, List<ConsumedRecord> records) {
     try {
-      for (CommittedOffset one : admin.groups().committed(group, partitions)) {
-        committed.put(one.getSource(), one.hasOffset() ? one.getOffset() : -1);
+      if (!records.isEmpty()) {
+        consumer.commit(records);
       }
+      return true;
     } catch (AlmadiaException e) {
-      // It begins with its first member, which may still be on its way.
-      if (!e.reason().equals("GROUP_NOT_FOUND")) {
+      if (!e.reason().equals("COMMIT_STALE")) {
         throw e;
       }
+      return false;
     }
-    return committed;
-  }
-
-  private static Map<TopicPartition, Long> ends(Admin admin, List<String> topics) {
-    if (topics.stream().anyMatch(GroupReader::isPattern)) {
-      throw CliException.usage("--until-end needs names of topics, not a pattern");
-    }
-    Map<TopicPartition, Long> ends = new HashMap<>();
-    for (String topic : topics) {
-      for (ResolvedOffset end :
-          admin.resolveOffsets(topic, List.of(), OffsetRange.end().position())) {
-        RangeResolver.check(end);
-        ends.put(
-            TopicPartition.newBuilder().setTopic(topic).setPartition(end.getPartition()).build(),
-            end.getOffset());
-      }
-    }
-    return ends;
   }
 
   /** Says at times without records which partitions the member has, whenever that changed. */
@@ -309,7 +314,7 @@ final class GroupReader {
       sink.say(
           "partition "
               + nameOf(partition)
-              + ": "
+              + ": up to "
               + Units.records(toOffset - fromOffset)
               + " removed before they were read; continuing at offset "
               + toOffset);

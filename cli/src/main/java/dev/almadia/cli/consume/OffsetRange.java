@@ -38,6 +38,11 @@ public record OffsetRange(Point from, @Nullable Point to) {
     Point(Position position, long shift) {
       this(position, shift, position.hasTimestampMs());
     }
+
+    /** Whether it is {@code -N} or {@code +N}. */
+    boolean countsRecords() {
+      return shift > 0 || position.hasTailRecords();
+    }
   }
 
   private static final String SYNTAX =
@@ -104,6 +109,10 @@ public record OffsetRange(Point from, @Nullable Point to) {
     return new Point(Position.newBuilder().setEarliest(Earliest.getDefaultInstance()).build(), 0);
   }
 
+  static Point at(long offset) {
+    return new Point(Position.newBuilder().setOffset(offset).build(), 0);
+  }
+
   /** Behind the last record. */
   public static Point end() {
     return new Point(Position.newBuilder().setLatest(Latest.getDefaultInstance()).build(), 0);
@@ -146,7 +155,7 @@ public record OffsetRange(Point from, @Nullable Point to) {
     return switch (text.charAt(0)) {
       case '-' -> Optional.of(new Point(Position.newBuilder().setTailRecords(number).build(), 0));
       case '+' -> Optional.of(new Point(start().position(), number));
-      default -> Optional.of(new Point(Position.newBuilder().setOffset(number).build(), 0));
+      default -> Optional.of(at(number));
     };
   }
 

@@ -2,10 +2,8 @@
 package dev.almadia.cli.consume;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
-import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Stretch;
@@ -23,14 +21,13 @@ final class RangeReader {
   static final String DELETES_MISSED =
       "compaction has removed tombstones after the offset that was read from, so deletes may be missing";
 
-  private static final Duration POLL = Duration.ofMillis(200);
-
   private static final long EXPLAIN_NANOS = 2_000_000_000;
 
   /** Limits the records that must be compared before the first can be written. */
   private static final long NEWEST_BYTES_MAX = 64 << 20;
 
   private final AlmadiaClient client;
+  private final BrokerScan scan;
   private final Request request;
   private final RecordSink sink;
   private final Consumer<Subscription.Chunk> watcher;
@@ -39,7 +36,6 @@ final class RangeReader {
   private long firstLaterNanos;
 
   private boolean isLaterExplained;
-  private boolean isStoreExplained;
 
   /** Null while the end of what is read is known. */
   private @Nullable IdleHint waiting;
@@ -75,6 +71,7 @@ final class RangeReader {
       RecordSink sink,
       Consumer<Subscription.Chunk> watcher) {
     this.client = client;
+    this.scan = new BrokerScan(client, sink::say);
     this.request = request;
     this.sink = sink;
     this.watcher = watcher;
@@ -96,7 +93,7 @@ final class RangeReader {
         read(
             stretches,
             record -> {
-              if (times.contains(record.timestampMs())) {
+              if (times.contains(record.timestampMs()) && !lookup.isEarly(record)) {
                 boolean unusedToo = sink.write(request.topic(), record);
               } else if (record.timestampMs() >= times.toMs()) {
                 explainLater();
@@ -116,18 +113,8 @@ final class RangeReader {
     }
   }
 
-  /** The subscription tries again for two minutes, which would look like a hang. */
-  private void explainStore(@Nullable AlmadiaException failure) {
-    if (!isStoreExplained
-        && failure != null
-        && failure.reason().equals("OBJECT_STORE_UNAVAILABLE")) {
-      isStoreExplained = true;
-      sink.say("trying again: " + Errors.oneLine(String.valueOf(failure.getMessage())));
-    }
-  }
-
   private RangeResolver lookup() {
-    return new RangeResolver(client.admin(), request.topic(), request.partitions());
+    return new RangeResolver(client.admin(), scan, request.topic(), request.partitions());
   }
 
   /**
@@ -188,8 +175,7 @@ final class RangeReader {
       }
       Set<Integer> warned = new HashSet<>();
       while (!subscription.isDone() && sink.wantsMore()) {
-        Subscription.Chunk chunk = subscription.poll(POLL);
-        explainStore(subscription.lastFailure());
+        Subscription.Chunk chunk = scan.poll(subscription);
         if (chunk != null) {
           take(chunk, each);
           if (subscription.mayHaveMissedDeletes(chunk.partition())
@@ -212,7 +198,7 @@ final class RangeReader {
       sink.say(
           String.format(
               Locale.ROOT,
-              "partition %d: %s removed before they were read; continuing at offset %d",
+              "partition %d: up to %s removed before they were read; continuing at offset %d",
               chunk.partition(),
               Units.records(chunk.lostRecords()),
               chunk.nextOffset()));

@@ -4,6 +4,7 @@ package dev.almadia.cli.consume;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.Outcome;
+import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Stretch;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ResolvedOffset;
@@ -14,14 +15,18 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Turns a range into the offsets of each partition, by asking the cluster. One range. */
 public final class RangeResolver {
   private final Admin admin;
+  private final BrokerScan scan;
   private final String topic;
   private final List<Integer> partitions;
   private final Set<Integer> behind = new HashSet<>();
+  private final Map<Integer, Long> awaitedOffsets = new HashMap<>();
   private boolean hasRecords;
 
   /**
@@ -29,7 +34,8 @@ public final class RangeResolver {
    *
    * @param partitions those that are wanted; empty for all
    */
-  RangeResolver(Admin admin, String topic, List<Integer> partitions) {
+  RangeResolver(Admin admin, BrokerScan scan, String topic, List<Integer> partitions) {
+    this.scan = scan;
     this.admin = admin;
     this.topic = topic;
     this.partitions = List.copyOf(partitions);
@@ -38,6 +44,11 @@ public final class RangeResolver {
   /** Partitions that have records from the start of the range on. */
   Set<Integer> behind() {
     return behind;
+  }
+
+  /** Whether a record lies before the range, because its partition had not reached it yet. */
+  boolean isEarly(ReadRecord record) {
+    return record.offset() < awaitedOffsets.getOrDefault(record.partition(), 0L);
   }
 
   /** Whether the topic has any records. */
@@ -60,30 +71,37 @@ public final class RangeResolver {
    * @param latenessMax longest time after which records come; null if that is not known
    */
   List<Stretch> stretches(OffsetRange range, boolean skipsLost, @Nullable Duration latenessMax) {
-    OffsetRange.Point to = range.to();
-    Map<Integer, Long> ends = to == null ? Map.of() : ends(to, latenessMax);
-    List<Stretch> stretches = new ArrayList<>();
     OffsetRange.Point from = range.from();
-    boolean isPlain = from.position().hasOffset();
-    // A plain offset needs no resolving; the partitions' bounds come with any position.
-    Position asked = isPlain ? OffsetRange.start().position() : from.position();
-    for (ResolvedOffset start : resolve(asked)) {
-      long highWatermark = start.getHighWatermark();
-      long first = isPlain ? from.position().getOffset() : start.getOffset();
-      if (from.shift() > 0) {
-        first = Math.min(first + from.shift(), highWatermark);
-      }
-      hasRecords |= highWatermark > start.getLogStartOffset();
+    OffsetRange.Point to = range.to();
+    // Both ends count from the same bounds, whatever is written meanwhile.
+    List<ResolvedOffset> bounds =
+        resolve(from.position().hasTimestampMs() ? from.position() : OffsetRange.end().position());
+    Map<Integer, Long> starts =
+        from.position().hasTimestampMs()
+            ? byPartition(bounds, ResolvedOffset::getOffset)
+            : offsetsOf(from, bounds);
+    Map<Integer, Long> ends = to == null ? Map.of() : ends(to, bounds, latenessMax);
+    boolean isReached =
+        bounds.stream().anyMatch(one -> from.position().getOffset() <= one.getHighWatermark());
+    List<Stretch> stretches = new ArrayList<>();
+    for (ResolvedOffset one : bounds) {
+      int partition = one.getPartition();
+      long highWatermark = one.getHighWatermark();
+      long first = starts.getOrDefault(partition, highWatermark);
+      hasRecords |= highWatermark > one.getLogStartOffset();
       if (first < highWatermark) {
-        behind.add(start.getPartition());
+        behind.add(partition);
+      } else if (first > highWatermark && isReached) {
+        awaitedOffsets.put(partition, first);
+        first = highWatermark;
       }
-      boolean isLost = first < start.getLogStartOffset() && !skipsLost;
-      boolean isOutside = first > highWatermark || isLost;
-      long end = ends.getOrDefault(start.getPartition(), Stretch.NO_END);
       // Outside of what is kept the server has to say so, however short the stretch.
+      boolean isOutside = !isReached || (first < one.getLogStartOffset() && !skipsLost);
+      // Beyond the current end a stretch would wait for records.
+      long end = Math.min(highWatermark, ends.getOrDefault(partition, highWatermark));
       stretches.add(
           new Stretch(
-              start.getPartition(), first, isOutside ? Stretch.NO_END : Math.max(first, end)));
+              partition, first, isOutside || to == null ? Stretch.NO_END : Math.max(first, end)));
     }
     return stretches;
   }
@@ -94,26 +112,39 @@ public final class RangeResolver {
     return resolved;
   }
 
-  /** Where to stop, at most at what is the end now: beyond it a stretch would wait for records. */
-  private Map<Integer, Long> ends(OffsetRange.Point to, @Nullable Duration latenessMax) {
-    Position wanted = to.position();
-    boolean isPlain = wanted.hasOffset();
-    Position asked = isPlain ? OffsetRange.end().position() : wanted;
-    if (wanted.hasTimestampMs()) {
-      // Records are not in the order of their times: behind the first later one earlier ones may
-      // follow, in the extreme at the very end. All are read, and those of other times left out.
-      asked =
-          latenessMax == null
-              ? OffsetRange.end().position()
-              : Position.newBuilder()
-                  .setTimestampMs(wanted.getTimestampMs() + latenessMax.toMillis())
-                  .build();
+  private Map<Integer, Long> ends(
+      OffsetRange.Point to, List<ResolvedOffset> bounds, @Nullable Duration latenessMax) {
+    if (!to.position().hasTimestampMs()) {
+      return offsetsOf(to, bounds);
     }
-    Map<Integer, Long> ends = new HashMap<>();
-    for (ResolvedOffset end : resolve(asked)) {
-      long offset = isPlain ? wanted.getOffset() : end.getOffset() + to.shift();
-      ends.put(end.getPartition(), Math.min(offset, end.getHighWatermark()));
+    // Records are not in the order of their times: behind the first later one earlier ones may
+    // follow, in the extreme at the very end. All are read, and those of other times left out.
+    if (latenessMax == null) {
+      return offsetsOf(OffsetRange.end(), bounds);
     }
-    return ends;
+    long lastMs = to.position().getTimestampMs() + latenessMax.toMillis();
+    return byPartition(
+        resolve(Position.newBuilder().setTimestampMs(lastMs).build()), ResolvedOffset::getOffset);
+  }
+
+  /** The offsets of a point that is no timestamp. */
+  private Map<Integer, Long> offsetsOf(OffsetRange.Point point, List<ResolvedOffset> bounds) {
+    if (point.countsRecords()) {
+      return scan.offsetsOf(topic, bounds, point);
+    }
+    Position position = point.position();
+    if (position.hasOffset()) {
+      return byPartition(bounds, one -> position.getOffset());
+    }
+    return byPartition(
+        bounds,
+        position.hasLatest()
+            ? ResolvedOffset::getHighWatermark
+            : ResolvedOffset::getLogStartOffset);
+  }
+
+  private static Map<Integer, Long> byPartition(
+      List<ResolvedOffset> all, Function<ResolvedOffset, Long> offset) {
+    return all.stream().collect(Collectors.toMap(ResolvedOffset::getPartition, offset, Math::min));
   }
 }

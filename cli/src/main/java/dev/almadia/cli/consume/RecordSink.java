@@ -9,7 +9,12 @@ interface RecordSink {
   /** Writes a record. False if nothing more is wanted, this record included. */
   boolean write(String topic, ReadRecord record);
 
-  boolean wantsMore();
+  /** How many more records it takes. */
+  long wanted();
+
+  default boolean wantsMore() {
+    return wanted() > 0;
+  }
 
   /** Comes before the first record. The sink takes the decoder only if the user wants JSON. */
   void offerDecoder(Supplier<Decoder> decoder);
@@ -20,6 +25,7 @@ interface RecordSink {
   /** Whether somebody still reads the output; for times without records. */
   boolean hasReader();
 
+  /** Any thread may call this one. */
   void say(String line);
 
   /** A message for a person at a terminal, who else would wonder what the command does. */

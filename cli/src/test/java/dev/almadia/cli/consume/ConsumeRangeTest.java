@@ -126,4 +126,22 @@ class ConsumeRangeTest {
     Stream.of(record(0, 1, 50), record(0, 2, 10), record(1, 1, 40)).forEach(newest::add);
     assertThat(newest.inOrder()).extracting(ReadRecord::offset).containsExactly(1L, 2L);
   }
+
+  @Test
+  void aPartitionThatEndsBeforeTheRangeHasNoRecordsInIt() {
+    cli.run("topics create orders --partitions 2").succeeds();
+    cli.input = "a\nb\nc\nd\n";
+    cli.run("produce orders -p 1").succeeds();
+    assertThat(consume("-O 2:99")).containsExactly("c", "d");
+    assertThat(consume("-O 2 -n 2")).containsExactly("c", "d");
+    cli.run("consume orders -O 5:99").refuses(ExitCode.PRECONDITION, "OFFSET_OUT_OF_RANGE");
+  }
+
+  @Test
+  void untilEndWithoutAStartSaysWhyItPrintsNothing() {
+    produceAt("10:00");
+    Cli.Run run = cli.run("consume orders --until-end").succeeds();
+    assertThat(run.out()).isEmpty();
+    assertThat(run.err()).contains("add --offset start");
+  }
 }

@@ -38,7 +38,7 @@ class FetchOptionsTest {
       assertThat(skipped.out()).isEqualTo("3d");
       assertThat(skipped.err())
           .isEqualTo(
-              "partition 0: 2 records removed before they were read; continuing at offset 3\n");
+              "partition 0: up to 2 records removed before they were read; continuing at offset 3\n");
       cli.run("consume orders --on-data-loss maybe").refuses(ExitCode.USAGE, "maybe");
       cli.run("consume orders --max-staleness 5ms").refuses(ExitCode.USAGE, "100ms to 1d");
     } finally {

@@ -6,6 +6,7 @@ import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.demo.DemoCluster;
 import dev.almadia.cli.testing.Cli;
@@ -22,9 +23,14 @@ import dev.almadia.v1.GroupPartition;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.ResetOffsetsRequest;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -263,5 +269,88 @@ class GroupConsumeTest {
 
   private static Cli.Run run(String input, String... args) {
     return CLUSTER.run(input, args);
+  }
+
+  @Test
+  void untilEndNeitherPrintsNorCommitsLaterRecords() {
+    create("busy", 2);
+    produce("busy", 2, 0, 10);
+    int end = 10;
+    for (String mode : List.of("--from=start", "--at-most-once")) {
+      int from = end;
+      ByteArrayOutputStream printed =
+          new ByteArrayOutputStream() {
+            @Override
+            public synchronized void write(byte[] bytes, int offset, int length) {
+              if (size() == 0) {
+                produce("busy", 2, from, from + 10);
+              }
+              super.write(bytes, offset, length);
+            }
+          };
+      PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
+      Console console =
+          new Console(InputStream.nullInputStream(), out, out, Map.of(), false, false, false);
+      String line = "consume busy -g export --until-end -f %v\\n --server " + CLUSTER.servers();
+
+      assertThat(Cli.call(console, with(line.split(" "), mode))).isZero();
+
+      assertThat(printed.toString(StandardCharsets.UTF_8).lines())
+          .containsExactlyInAnyOrderElementsOf(values(end - 10, end));
+      assertThat(lag("export")).isEqualTo(10);
+      end += 10;
+    }
+  }
+
+  @Test
+  void everyFormThatCountsRecordsPassesOverGaps() {
+    CLUSTER
+        .run("topics create gaps --config compaction=on --config compaction.min.age=0", "")
+        .succeeds();
+    CLUSTER
+        .run("produce gaps --key-separator :", "a:\n".repeat(5) + "b:\nc:\n" + "d:\n".repeat(99))
+        .succeeds();
+    CLUSTER.run("partitions compact gaps", "").succeeds();
+
+    Map.of(
+            "gaps -O -3 -n 3",
+            "bcd",
+            "gaps -O -3",
+            "bcd",
+            "gaps -O -3:-2",
+            "b",
+            "gaps -O +1:+3",
+            "bc",
+            "gaps -g tail --from -2",
+            "cd")
+        .forEach(
+            (options, keys) ->
+                assertThat(CLUSTER.run("consume -f %k --until-end " + options, "").succeeds().out())
+                    .as(options)
+                    .isEqualTo(keys));
+    assertThat(CLUSTER.run("consume gap? -g tails --from -3 -n 1 -f %k", "").succeeds().out())
+        .isEqualTo("b");
+  }
+
+  @Test
+  void aGroupReadsWhatWasEncodedFromATableAndAnArray() {
+    create("typed", 1);
+    String row = "{'type':'object','properties':{'id':{'$ref':'id.json'},'zip':{'type':'string'}}}";
+    CLUSTER.run("schemas register id --type json", "{\"type\":\"integer\"}").succeeds();
+    CLUSTER
+        .run(
+            "schemas register typed-value --type json --reference id.json=id:1",
+            row.replace('\'', '"'))
+        .succeeds();
+    String table = "produce typed --encode --from-csv --key-column id";
+
+    CLUSTER.run(table, "id,zip\n1,007\n").succeeds();
+    CLUSTER.run("produce typed --encode", "[\n{\n\"id\": 2\n}, {}]").succeeds();
+    Cli.Run refused = CLUSTER.run(table, "id,zip\nx,007\n");
+
+    assertThat(refused.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(refused.err()).contains("line 2", "'x' in column 'id' is not a whole number");
+    assertThat(lines(CLUSTER.run("consume typed -g typed --until-end --decode -f %k=%v\\n", "")))
+        .containsExactly("1={\"id\":1,\"zip\":\"007\"}", "={\"id\":2}", "={}");
   }
 }
