@@ -23,6 +23,10 @@
       <groupId>dev.almadia</groupId>
       <artifactId>almadia-history</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.almadia</groupId>
+      <artifactId>almadia-broker-server</artifactId>
+    </dependency>
     <!-- Its clients run on real brokers too. -->
     <dependency>
       <groupId>dev.almadia</groupId>

@@ -3,7 +3,9 @@ package dev.almadia.cli.demo;
 
 import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
+import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.loopback.LoopbackNetwork;
 import dev.almadia.broker.server.Broker;
 import dev.almadia.broker.server.FatalHandler;
 import dev.almadia.cli.certs.CertificateAuthority;
@@ -66,6 +68,13 @@ public final class DemoCluster {
   /** Gives the brokers Kafka's usual ports if all three are free. Call it before they start. */
   void useKafkaPortsIfFree() {
     hasKafkaPorts = DemoPorts.claim(DemoPorts.KAFKA);
+  }
+
+  /** Leads the links between the brokers through a network. Call it before they start. */
+  void linkThrough(LoopbackNetwork network) throws IOException {
+    for (int id = 1; id <= BROKERS; id++) {
+      network.add(id, Endpoint.parse(address(id, 1)));
+    }
   }
 
   /** The address of a broker's Kafka port; empty if it has none. */

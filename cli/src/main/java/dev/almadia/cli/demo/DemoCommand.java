@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.demo;
 
+import dev.almadia.broker.loopback.LoopbackNetwork;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.ExitCode;
@@ -29,7 +30,8 @@ import picocli.CommandLine.Option;
       "Start three brokers in this process and produce a file of events. Halfway"
           + " through, kill a broker that leads partitions. Then check that nothing is lost.",
       "The cluster and its web console then stay up until Ctrl-C, with records flowing. Type or"
-          + " pipe 'kill N' and 'start N' to stop and start broker N. Exit code 0 only if all"
+          + " pipe 'kill N' and 'start N' to stop and start broker N, 'isolate N' to cut it off"
+          + " from the others, and 'heal' to end all cuts. Exit code 0 only if all"
           + " checks passed."
     },
     footer = {
@@ -81,8 +83,10 @@ public final class DemoCommand extends ConsoleCommand {
     Path data = wanted == null ? Files.createTempDirectory("almadia-demo-") : prepare(wanted);
     logTo(data);
     DemoCluster cluster = new DemoCluster(data);
+    LoopbackNetwork network = new LoopbackNetwork();
     if (!once) {
       cluster.useKafkaPortsIfFree();
+      cluster.linkThrough(network);
     }
     // Ctrl-C must not leave half a directory or a port behind.
     Thread cleaner =
@@ -92,7 +96,10 @@ public final class DemoCommand extends ConsoleCommand {
                 console.sayLast(
                     "stopping the brokers" + (isTemporary ? " and deleting their data" : ""));
               }
+              // A broker that is cut off would wait in vain to hand over its leaderships.
+              network.heal();
               cluster.stop();
+              network.close();
               if (isTemporary) {
                 delete(data);
               }
@@ -109,7 +116,7 @@ public final class DemoCommand extends ConsoleCommand {
     }
     if (!once) {
       isWaiting = true;
-      run.stay(lines);
+      run.stay(lines, network);
     }
     return ExitCode.OK;
   }

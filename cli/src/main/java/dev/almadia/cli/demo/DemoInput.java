@@ -3,15 +3,16 @@ package dev.almadia.cli.demo;
 
 import dev.almadia.cli.common.Console;
 import java.io.IOException;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the commands {@code kill N} and {@code start N} from standard input. One thread. */
+/** Reads the demo's commands from standard input. One thread. */
 final class DemoInput {
   private static final Pattern COMMAND =
-      Pattern.compile("(?i)(kill|start)\\s+([1-" + DemoCluster.BROKERS + "])");
+      Pattern.compile("(?i)heal|(kill|start|isolate)\\s+([1-" + DemoCluster.BROKERS + "])");
   private static final int LINE_BYTES_MAX = 200;
 
   /** After so many other lines in a row, a pipe is taken to be meant for another program. */
@@ -19,8 +20,15 @@ final class DemoInput {
 
   private static final long RETRY_MS = 500;
 
-  /** A command to kill a broker, or else to start it. */
-  record Action(boolean isKill, int brokerId) {}
+  enum Verb {
+    KILL,
+    START,
+    ISOLATE,
+    HEAL
+  }
+
+  /** A command; the broker id of {@code heal} is 0. */
+  record Action(Verb verb, int brokerId) {}
 
   private final Console console;
 
@@ -37,11 +45,16 @@ final class DemoInput {
       }
       Matcher command = COMMAND.matcher(line.strip());
       if (command.matches()) {
-        return new Action(
-            command.group(1).equalsIgnoreCase("kill"), Integer.parseInt(command.group(2)));
+        return command.group(1) == null
+            ? new Action(Verb.HEAL, 0)
+            : new Action(
+                Verb.valueOf(command.group(1).toUpperCase(Locale.ROOT)),
+                Integer.parseInt(command.group(2)));
       }
       if (!line.isBlank()) {
-        console.say("almadia: type 'kill N' or 'start N' with N from 1 to 3; Ctrl-C ends the demo");
+        console.say(
+            "almadia: type 'kill N', 'start N', 'isolate N' or 'heal', with N from 1 to 3;"
+                + " Ctrl-C ends the demo");
       }
     }
     console.say("almadia: standard input has no commands for the demo, and is no longer read");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.demo;
 
+import dev.almadia.broker.loopback.LoopbackNetwork;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
@@ -95,7 +96,8 @@ final class DemoRun {
       if (killed == 0 || !compare(client, ledger, events.size())) {
         return false;
       }
-      restart(admin, killed);
+      cluster.start(killed);
+      showCatchUp(admin, killed, "started again");
       return verify(admin);
     } catch (AlmadiaException e) {
       console.say(Errors.line("demo", e));
@@ -104,29 +106,23 @@ final class DemoRun {
   }
 
   /** Keeps records flowing and obeys standard input. Ends only with the process. */
-  void stay(List<Record> events) throws InterruptedException {
+  void stay(List<Record> events, LoopbackNetwork network) throws InterruptedException {
     waitSeconds = TYPED_WAIT_SECONDS;
     try (AlmadiaClient client = AlmadiaClient.connect(cluster.clientOptions())) {
       new DemoTraffic(client, events).start();
       invite();
+      DemoFaults faults = new DemoFaults(this, cluster, network);
       DemoInput input = new DemoInput(console);
       for (DemoInput.Action action = input.next(); action != null; action = input.next()) {
-        obey(client.admin(), action);
+        obey(faults, action);
       }
       new CountDownLatch(1).await();
     }
   }
 
-  private void obey(Admin admin, DemoInput.Action action) throws InterruptedException {
-    int id = action.brokerId();
+  private void obey(DemoFaults faults, DemoInput.Action action) throws InterruptedException {
     try {
-      if (action.isKill() != cluster.running().contains(id)) {
-        ok("broker " + id + (action.isKill() ? " is down already" : " is running already"));
-      } else if (action.isKill()) {
-        killOnRequest(admin, id);
-      } else {
-        startOnRequest(admin, id);
-      }
+      faults.obey(action);
     } catch (AlmadiaException e) {
       console.say(Errors.line("demo", e));
     } catch (CliException e) {
@@ -134,43 +130,7 @@ final class DemoRun {
     }
   }
 
-  private void killOnRequest(Admin admin, int id) throws InterruptedException {
-    boolean keepsMajority = cluster.running().size() == DemoCluster.BROKERS;
-    Map<String, Integer> before = keepsMajority ? leaders(admin) : Map.of();
-    boolean servedConsole = cluster.running().get(0) == id;
-    cluster.kill(id);
-    long killedNanos = System.nanoTime();
-    ok("killed broker " + id + "; 'start " + id + "' brings it back");
-    if (servedConsole && !cluster.running().isEmpty()) {
-      sayConsole(cluster.running().get(0));
-    }
-    if (before.containsValue(id)) {
-      showElection(admin, before, id, killedNanos);
-    }
-    sayMajority();
-  }
-
-  private void startOnRequest(Admin admin, int id) throws InterruptedException {
-    if (cluster.running().size() == DemoCluster.BROKERS - 1) {
-      restart(admin, id);
-    } else {
-      cluster.start(id);
-      ok("broker " + id + " started again");
-      sayMajority();
-    }
-    if (cluster.running().get(0) == id) {
-      sayConsole(id);
-    }
-  }
-
-  private void sayMajority() {
-    detail(
-        cluster.running().size() > DemoCluster.BROKERS / 2
-            ? "two of three brokers are a majority: writes go on"
-            : "no majority: writes wait until two brokers run; acknowledged records are safe");
-  }
-
-  private void sayConsole(int id) {
+  void sayConsole(int id) {
     cluster.consoleUrl(id).ifPresent(url -> say("console: " + url));
   }
 
@@ -215,6 +175,7 @@ final class DemoRun {
             + DemoTraffic.RECORDS_PER_SECOND
             + " records a second. Watch them in the console,");
     say("then type 'kill 2' here to see an election, and 'start 2' to undo it.");
+    say("'isolate 2' cuts broker 2 off from the others, and 'heal' ends the cut.");
     say("");
     if (cluster.isSecure()) {
       say("Log in to the console with the token in " + security.tokenFile(DemoSecurity.CONSOLE));
@@ -266,7 +227,7 @@ final class DemoRun {
   }
 
   /** The leaders of the demo's partitions, by TOPIC/PARTITION. */
-  private static Map<String, Integer> leaders(Admin admin) {
+  static Map<String, Integer> leaders(Admin admin) {
     Map<String, Integer> leaders = new TreeMap<>();
     for (Partition partition : partitions(admin)) {
       if (partition.getLeaderBrokerId() != 0) {
@@ -375,7 +336,7 @@ final class DemoRun {
     }
   }
 
-  private void showElection(Admin admin, Map<String, Integer> before, int victim, long killedNanos)
+  void showElection(Admin admin, Map<String, Integer> before, int victim, long faultNanos)
       throws InterruptedException {
     Map<String, String> elected = new TreeMap<>();
     int orphans = counts(before).getOrDefault(victim, 0);
@@ -395,7 +356,7 @@ final class DemoRun {
                               partition,
                               victim,
                               leader,
-                              (System.nanoTime() - killedNanos) / 1_000_000));
+                              (System.nanoTime() - faultNanos) / 1_000_000));
                     }
                   });
           return elected.size() >= orphans;
@@ -433,17 +394,18 @@ final class DemoRun {
     return true;
   }
 
-  private void restart(Admin admin, int killed) throws InterruptedException {
-    cluster.start(killed);
+  /** Waits until the cluster is whole, after a broker has returned in the given way. */
+  void showCatchUp(Admin admin, int id, String how) throws InterruptedException {
     long startNanos = System.nanoTime();
     await(
-        "broker " + killed + " has caught up",
+        "broker " + id + " has caught up",
         () -> admin.health().getHealthy() && isCaughtUp(partitions(admin)));
     ok(
         String.format(
             Locale.ROOT,
-            "broker %d started again and caught up after %.1f s",
-            killed,
+            "broker %d %s and caught up after %.1f s",
+            id,
+            how,
             (System.nanoTime() - startNanos) / 1e9));
   }
 
@@ -511,7 +473,7 @@ final class DemoRun {
     }
   }
 
-  private void ok(String line) {
+  void ok(String line) {
     say((decorated ? "\u001b[32m\u2714\u001b[0m " : "ok: ") + folded(line, 4));
   }
 
@@ -520,7 +482,7 @@ final class DemoRun {
     return 0;
   }
 
-  private void detail(String line) {
+  void detail(String line) {
     say("    " + folded(line, 4));
   }
 

@@ -25,12 +25,20 @@ class DemoInputTest {
   void readsCommandsAndExplainsOtherLines() throws Exception {
     DemoInput input = piped(" Kill  2\r\n\nkill 4\nhelp\nstart 2");
 
-    assertThat(input.next()).isEqualTo(new DemoInput.Action(true, 2));
-    assertThat(input.next()).isEqualTo(new DemoInput.Action(false, 2));
+    assertThat(input.next()).isEqualTo(new DemoInput.Action(DemoInput.Verb.KILL, 2));
+    assertThat(input.next()).isEqualTo(new DemoInput.Action(DemoInput.Verb.START, 2));
     assertThat(input.next()).isNull();
     assertThat(said.toString(StandardCharsets.UTF_8).lines())
         .hasSize(2)
         .allMatch(line -> line.contains("'kill N'"));
+  }
+
+  @Test
+  void isolateNamesABrokerAndHealDoesNot() throws Exception {
+    DemoInput input = piped("isolate\nheal 2\nisolate 3\nHeal\n");
+
+    assertThat(input.next()).isEqualTo(new DemoInput.Action(DemoInput.Verb.ISOLATE, 3));
+    assertThat(input.next()).isEqualTo(new DemoInput.Action(DemoInput.Verb.HEAL, 0));
   }
 
   @Test

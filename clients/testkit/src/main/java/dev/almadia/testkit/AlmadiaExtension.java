@@ -6,7 +6,9 @@ import com.google.common.io.RecursiveDeleteOption;
 import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.config.DevSettings;
+import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.loopback.LoopbackNetwork;
 import dev.almadia.broker.server.Broker;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ClientOptions;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -37,8 +40,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * @RegisterExtension static final AlmadiaExtension almadia = AlmadiaExtension.oneBroker();
  * }</pre>
  *
- * <p>In a static field, the brokers serve all tests of the class, and killed ones are started again
- * before each test. In an instance field, each test gets new brokers. Any thread.
+ * <p>In a static field, the brokers serve all tests of the class. Before each test, cuts are healed
+ * and killed brokers are started again. In an instance field, each test gets new brokers. Any
+ * thread.
  */
 public final class AlmadiaExtension
     implements BeforeAllCallback, AfterAllCallback, BeforeEachCallback, AfterEachCallback {
@@ -56,6 +60,7 @@ public final class AlmadiaExtension
       ExtensionContext owner,
       Path directory,
       List<Map<String, String>> settings,
+      LoopbackNetwork network,
       AlmadiaClient client) {}
 
   private AlmadiaExtension(int count) {
@@ -67,7 +72,7 @@ public final class AlmadiaExtension
     return new AlmadiaExtension(1);
   }
 
-  /** Brokers with the ids 1, 2 and 3. They keep serving when one is killed. */
+  /** Brokers with the ids 1, 2 and 3. They keep serving when one is killed or isolated. */
   public static AlmadiaExtension threeBrokers() {
     return new AlmadiaExtension(3);
   }
@@ -124,6 +129,23 @@ public final class AlmadiaExtension
     }
   }
 
+  /**
+   * Cuts the links between a broker and all others until {@link #heal}. Clients still reach it, but
+   * it can commit nothing. The cut outlasts a restart.
+   */
+  public synchronized void isolate(int brokerId) {
+    checkId(brokerId);
+    if (count == 1) {
+      throw new IllegalStateException("a single broker has no links to cut; use threeBrokers()");
+    }
+    cluster().network.isolate(brokerId);
+  }
+
+  /** Ends all cuts. It starts no broker, and does not wait for brokers to catch up. */
+  public synchronized void heal() {
+    cluster().network.heal();
+  }
+
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
     beforeEach(context);
@@ -145,8 +167,10 @@ public final class AlmadiaExtension
               context,
               directory,
               settings,
+              link(settings),
               AlmadiaClient.connect(ClientOptions.of(addresses(settings, "listen"))));
     }
+    heal();
     IntStream.rangeClosed(1, count).forEach(this::start);
     long startNanos = System.nanoTime();
     while (!running.values().stream().allMatch(Broker::isReady)) {
@@ -156,6 +180,22 @@ public final class AlmadiaExtension
             "the brokers are not ready after " + START_MAX.toSeconds() + " s");
       }
       LockSupport.parkNanos(POLL.toNanos());
+    }
+  }
+
+  private static LoopbackNetwork link(List<Map<String, String>> settings) throws IOException {
+    LoopbackNetwork network = new LoopbackNetwork();
+    try {
+      // A single broker has no links, and its address may be any expression that settings allow.
+      for (int id = 1; settings.size() > 1 && id <= settings.size(); id++) {
+        network.add(
+            id,
+            Endpoint.parse(Objects.requireNonNull(settings.get(id - 1).get("internal-listen"))));
+      }
+      return network;
+    } catch (IOException | RuntimeException e) {
+      network.close();
+      throw e;
     }
   }
 
@@ -169,6 +209,7 @@ public final class AlmadiaExtension
       } finally {
         running.values().forEach(Broker::kill);
         running.clear();
+        ending.network.close();
         MoreFiles.deleteRecursively(ending.directory, RecursiveDeleteOption.ALLOW_INSECURE);
       }
     }
@@ -196,11 +237,15 @@ public final class AlmadiaExtension
   }
 
   private Map<String, String> settingsOf(int brokerId) {
+    checkId(brokerId);
+    return cluster().settings.get(brokerId - 1);
+  }
+
+  private void checkId(int brokerId) {
     if (brokerId < 1 || brokerId > count) {
       throw new IllegalArgumentException(
           "the broker id must be from 1 to " + count + ", not " + brokerId);
     }
-    return cluster().settings.get(brokerId - 1);
   }
 
   private static String addresses(List<Map<String, String>> settings, String key) {

@@ -3,7 +3,11 @@ package dev.almadia.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.ConsumerOptions;
 import dev.almadia.client.ProducerOptions;
 import dev.almadia.v1.FetchRequest;
@@ -32,12 +36,38 @@ class AlmadiaExtensionTest {
     @RegisterExtension static final AlmadiaExtension THREE = AlmadiaExtension.threeBrokers();
 
     @RepeatedTest(2)
-    void aKilledBrokerIsBackInTheNextTest() {
+    void aKilledOrIsolatedBrokerIsBackInTheNextTest() {
       long before = send(THREE, "orders");
       THREE.kill(1);
 
       assertThat(send(THREE, "orders")).isEqualTo(before + 1);
       assertThatThrownBy(() -> THREE.kill(1)).hasMessageContaining("only [2, 3]");
+      THREE.isolate(2);
+    }
+
+    @Test
+    void anIsolatedLeaderIsReplacedAndCanLeadAgainAfterHealing() {
+      send(THREE, "cut");
+      int leader = leaderOfCut(THREE.client());
+      THREE.isolate(leader);
+
+      try (var client =
+          AlmadiaClient.connect(ClientOptions.of(THREE.servers().split(",", -1)[leader % 3]))) {
+        var soon = await().atMost(Duration.ofMinutes(2)).ignoreException(AlmadiaException.class);
+        soon.until(() -> leaderOfCut(client), next -> next != 0 && next != leader);
+        assertThat(send(THREE, "cut")).isEqualTo(1);
+
+        THREE.heal();
+        soon.until(
+            () -> {
+              client.admin().transferLeadership("cut", 0, leader);
+              return leaderOfCut(client) == leader;
+            });
+      }
+    }
+
+    private static int leaderOfCut(AlmadiaClient client) {
+      return client.admin().listPartitions("cut").get(0).getLeaderBrokerId();
     }
 
     @Test
@@ -90,6 +120,12 @@ class AlmadiaExtensionTest {
           .extracting(Topic::getTopic)
           .containsExactly("read", "staged");
     }
+  }
+
+  @Test
+  void aSingleBrokerCannotBeIsolated() {
+    assertThatThrownBy(() -> AlmadiaExtension.oneBroker().isolate(1))
+        .hasMessageContaining("threeBrokers()");
   }
 
   @Test

@@ -13,8 +13,6 @@ import java.util.SplittableRandom;
 
 /** Network partitions, delay and packet loss. */
 final class NetworkFaults {
-  private static final Kind.Need CUTS =
-      site -> site.network().canCut() ? Optional.empty() : Optional.of("needs Linux");
   private static final Kind.Need LOSS =
       site ->
           site.network().canDegrade()
@@ -26,7 +24,7 @@ final class NetworkFaults {
   private NetworkFaults() {}
 
   static List<FaultKind> all() {
-    Kind.Need two = CUTS.and(Kind.Need.brokers(2));
+    Kind.Need two = Kind.Need.brokers(2);
     return List.of(
         new Kind(
             "isolate",
@@ -41,12 +39,12 @@ final class NetworkFaults {
         new Kind(
             "bridge",
             "the network splits, but one broker reaches both sides",
-            CUTS.and(Kind.Need.brokers(3)),
+            Kind.Need.brokers(3),
             NetworkFaults::bridge),
         new Kind(
             "ring",
             "each broker reaches only its neighbours",
-            CUTS.and(Kind.Need.brokers(4)),
+            Kind.Need.brokers(4),
             NetworkFaults::ring),
         new Kind("one-way", "a broker can only send or only receive", two, NetworkFaults::oneWay),
         new Kind(

@@ -122,11 +122,6 @@ final class LoopbackHosts implements HostNetwork {
   }
 
   @Override
-  public boolean canCut() {
-    return true;
-  }
-
-  @Override
   public boolean canDelay() {
     return true;
   }

@@ -216,11 +216,6 @@ final class NamespaceNetwork implements HostNetwork {
   }
 
   @Override
-  public boolean canCut() {
-    return true;
-  }
-
-  @Override
   public boolean canDelay() {
     return canDegrade();
   }

@@ -11,8 +11,6 @@ public interface Network {
   /** The host number of this process's clients. */
   int CLIENTS = LoopbackNetwork.CLIENTS;
 
-  boolean canCut();
-
   /** Whether in-order delay without loss is supported. */
   boolean canDelay();
 

@@ -83,7 +83,6 @@ class SiteTest {
   @ValueSource(booleans = {false, true})
   void cutsOnlyTheWaysThatAreNamed(boolean inNamespaces) {
     open(inNamespaces, 3);
-    assumeTrue(site.network().canCut(), "cuts need Linux");
 
     site.network().cut(1, 2);
 
@@ -102,7 +101,6 @@ class SiteTest {
   @ValueSource(booleans = {false, true})
   void cutsClientsOff(boolean inNamespaces) {
     open(inNamespaces, 1);
-    assumeTrue(site.network().canCut(), "cuts need Linux");
 
     site.network().cut(1, Network.CLIENTS);
     assertThat(EchoBroker.ask(site.address(1), "echo x", SHORT_MILLIS)).isEqualTo("silence");
