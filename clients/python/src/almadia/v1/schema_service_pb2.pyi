@@ -47,12 +47,14 @@ class CheckCompatibilityResponse(_message.Message):
     def __init__(self, compatible: bool = ..., conflicts: _Optional[_Iterable[str]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class DecodeRequest(_message.Message):
-    __slots__ = ["records", "topic"]
+    __slots__ = ["include_defaults", "records", "topic"]
+    INCLUDE_DEFAULTS_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    include_defaults: bool
     records: _containers.RepeatedCompositeFieldContainer[_record_pb2.Record]
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., records: _Optional[_Iterable[_Union[_record_pb2.Record, _Mapping]]] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., records: _Optional[_Iterable[_Union[_record_pb2.Record, _Mapping]]] = ..., include_defaults: bool = ...) -> None: ...
 
 class DecodeResponse(_message.Message):
     __slots__ = ["records"]

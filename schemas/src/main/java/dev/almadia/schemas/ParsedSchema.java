@@ -61,6 +61,12 @@ public interface ParsedSchema {
   /** Turns a payload into one line of JSON. */
   String decode(ByteString payload, List<Integer> message) throws MismatchException;
 
+  /** As {@link #decode}, but with the default values that Protobuf's JSON leaves out. */
+  default String decodeWithDefaults(ByteString payload, List<Integer> message)
+      throws MismatchException {
+    return decode(payload, message);
+  }
+
   /** Turns one JSON document into a payload that {@link #check} accepts. */
   ByteString encode(String json, List<Integer> message) throws MismatchException;
 

@@ -137,7 +137,11 @@ final class RecordCoding {
     Registry known = log.known();
     RecordDecoder decoder =
         new RecordDecoder(
-            Objects.requireNonNullElse(known, Registry.EMPTY), cache, request.getTopic(), config);
+            Objects.requireNonNullElse(known, Registry.EMPTY),
+            cache,
+            request.getTopic(),
+            config,
+            request.getIncludeDefaults());
     return work.run(
             request, call, () -> Decision.accept(decoder.doubtAbout(request.getRecordsList())))
         .thenCompose(
@@ -152,7 +156,12 @@ final class RecordCoding {
                         if (doubt == Doubt.SLIGHT && current.equals(known)) {
                           quietUntil = broker.deadlineAfter(QUIET_MS);
                         }
-                        return new RecordDecoder(current, cache, request.getTopic(), config);
+                        return new RecordDecoder(
+                            current,
+                            cache,
+                            request.getTopic(),
+                            config,
+                            request.getIncludeDefaults());
                       });
             });
   }

@@ -2,6 +2,7 @@
 package dev.almadia.schemas.protobuf;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.util.JsonFormat;
 import dev.almadia.schemas.Comparison;
 import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.InvalidSchemaException;
@@ -110,9 +111,20 @@ public final class ProtobufSchema implements ParsedSchema {
 
   @Override
   public String decode(ByteString payload, List<Integer> message) throws MismatchException {
+    return toJson(payload, message, JsonFormat.printer());
+  }
+
+  @Override
+  public String decodeWithDefaults(ByteString payload, List<Integer> message)
+      throws MismatchException {
+    return toJson(payload, message, JsonFormat.printer().alwaysPrintFieldsWithNoPresence());
+  }
+
+  private String toJson(ByteString payload, List<Integer> message, JsonFormat.Printer printer)
+      throws MismatchException {
     MessageType type = MessageIndexes.select(file(), message);
     try {
-      return new RecordReader(recordTypes(), new KnownTypes(file())).toJson(payload, type);
+      return new RecordReader(recordTypes(), new KnownTypes(file())).toJson(payload, type, printer);
     } catch (Mismatch e) {
       throw e.toException();
     } catch (IOException | RuntimeException e) {

@@ -42,9 +42,10 @@ final class RecordReader {
     this.known = known;
   }
 
-  String toJson(ByteString payload, MessageType type) throws Mismatch, IOException {
+  String toJson(ByteString payload, MessageType type, JsonFormat.Printer printer)
+      throws Mismatch, IOException {
     BoundedText out = new BoundedText();
-    JsonFormat.printer()
+    printer
         .usingTypeRegistry(types.registry)
         .omittingInsignificantWhitespace()
         .appendTo(read(payload, type, 1), out);

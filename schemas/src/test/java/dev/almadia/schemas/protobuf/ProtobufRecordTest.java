@@ -50,6 +50,18 @@ class ProtobufRecordTest {
     schema = Protos.parse(TEXT);
   }
 
+  @Test
+  void writesDefaultsOnRequestButNoFieldThatIsUnset() throws Exception {
+    ParsedSchema bill =
+        Protos.parse(
+            "syntax = \"proto3\"; message Bill { bool paid = 1; optional int32 tip = 2; Bill next = 3; }");
+    ByteString payload = bill.encode("{\"next\":{}}", List.of());
+
+    assertThat(bill.decode(payload, List.of())).isEqualTo("{\"next\":{}}");
+    assertThat(bill.decodeWithDefaults(payload, List.of()))
+        .isEqualTo("{\"paid\":false,\"next\":{\"paid\":false}}");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -33,6 +33,7 @@ public final class RecordDecoder {
   }
 
   private final Registry registry;
+  private final boolean includesDefaults;
   private final OfPart keys;
   private final OfPart values;
 
@@ -43,7 +44,18 @@ public final class RecordDecoder {
 
   /** The settings say whether keys or values are plain, and name their subjects. */
   public RecordDecoder(Registry registry, ParsedSchemas cache, String topic, TopicConfig config) {
+    this(registry, cache, topic, config, false);
+  }
+
+  /** With {@code includesDefaults}, Protobuf's JSON also has the fields that hold their default. */
+  public RecordDecoder(
+      Registry registry,
+      ParsedSchemas cache,
+      String topic,
+      TopicConfig config,
+      boolean includesDefaults) {
     this.registry = registry;
+    this.includesDefaults = includesDefaults;
     this.keys = new OfPart(PartRule.of(topic, config, Part.KEY), cache);
     this.values = new OfPart(PartRule.of(topic, config, Part.VALUE), cache);
   }
@@ -155,7 +167,7 @@ public final class RecordDecoder {
     private DecodedData plain(ByteString data, Map.Entry<Integer, StoredVersion> version) {
       int id = version.getValue().getId();
       try {
-        return decoded(id, parsed.get(registry.existing(id)).decode(data, List.of()));
+        return decoded(id, jsonOf(parsed.get(registry.existing(id)), data, List.of()));
       } catch (MismatchException e) {
         return failed(e, new Mismatch.Source(rule.subject(), version.getKey(), id));
       }
@@ -170,16 +182,23 @@ public final class RecordDecoder {
     }
   }
 
-  private static String jsonOf(Frame frame, ParsedSchema schema) throws MismatchException {
+  private String jsonOf(Frame frame, ParsedSchema schema) throws MismatchException {
     try {
       Frame.Payload payload = frame.payload(schema.type());
-      return schema.decode(payload.bytes(), payload.message());
+      return jsonOf(schema, payload.bytes(), payload.message());
     } catch (MismatchException e) {
       if (!frame.mayLackIndexes(schema.type())) {
         throw e;
       }
-      return schema.decode(frame.rest(), List.of());
+      return jsonOf(schema, frame.rest(), List.of());
     }
+  }
+
+  private String jsonOf(ParsedSchema schema, ByteString payload, List<Integer> message)
+      throws MismatchException {
+    return includesDefaults
+        ? schema.decodeWithDefaults(payload, message)
+        : schema.decode(payload, message);
   }
 
   private static DecodedData decoded(int id, String json) {
