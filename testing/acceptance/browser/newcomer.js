@@ -40,6 +40,8 @@ async function watchesSearchesProducesAndSeesAnElection(user) {
   await user.click('Overview');
   await user.sees('BROKER_UNREACHABLE');
   await user.sees('The cluster works');
+  await user.sees(`Broker 1 cannot reach broker ${victim}.`);
+  await user.sees(`Open on broker ${victim}`);
 }
 
 /** @type {Step} */
@@ -61,7 +63,9 @@ async function readsWhatTheFailureMeans(user) {
 /** @type {Step} */
 async function seesAnOutageCalledSo(user) {
   for (const id of [2, 3]) tellDemo(`kill ${id}`);
-  await user.sees('The cluster is down');
+  await user.sees('The cluster is down, or broker 1 is isolated');
+  await user.sees('Broker 1 is cut off from brokers 2 and 3.');
+  await user.sees('METADATA_NO_LEADER');
   assert.match(await user.main.locator('.badge').first().innerText(), /NO_LEADER/);
   await user.inspect('outage');
   for (const id of [2, 3]) tellDemo(`start ${id}`);

@@ -33,7 +33,7 @@ async function createsAndFillsATopic(user) {
 async function changesSettings(user) {
   await user.open('topics/payments/settings');
   await user.click('Change', user.row('retention.records'));
-  await user.plan({ 'retention.records': '1' }, 'permanently removes 1 record');
+  await user.plan({ 'retention.records': '1' }, 'permanently removes up to 1 record');
   await user.order({ 'retention.records': '500' }, 'No record is removed');
   await user.sees('500', user.row('retention.records'));
   await user.click('Change', user.row('labels'));
@@ -107,8 +107,8 @@ async function managesAPartition(user) {
   await user.order({}, 'hands over');
   await user.sees(/Broker \d leads payments/);
   await user.click('Trim');
-  await user.order({ 'Before offset': '1' }, 'removes 1 record');
-  await user.sees('Removed 1 record');
+  await user.order({ 'Before offset': '1' }, 'removes up to 1 record');
+  await user.sees('Removed up to 1 record');
   const { partition } = await call('TopicService/GetPartition', { topic: 'payments' });
   const unused = [1, 2, 3, 4].filter((id) => !partition.targetBrokerIds.includes(id));
   await user.click('Move');

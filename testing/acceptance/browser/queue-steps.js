@@ -25,11 +25,23 @@ async function pausesAQueue(user) {
     config: { deadLetterTopic: 'jobs.dead', maxOpen: 1 },
   });
   await user.click(QUEUE.group);
+  await user.sees('1 job of this queue waits for a worker');
   await user.click('Pause');
   await user.order({}, 'Workers keep their leases');
   assert.equal((await call('QueueService/Receive', QUEUE)).emptyReason, 'QUEUE_EMPTY_REASON_PAUSED');
   await user.click('Resume');
   await user.order({}, 'Deliveries continue');
+}
+
+/** @type {Step} */
+async function createsAQueue(user) {
+  await createTopic('letters');
+  await user.open('queues');
+  await user.click('Create queue');
+  await user.order({ Name: 'post', Topics: 'letters', Lease: '1m' }, 'leases all records of letters');
+  await user.sees('All jobs are finished');
+  assert.equal((await call('QueueService/GetQueueGroup', { group: 'post' })).group.config.leaseMs, 60_000);
+  await call('QueueService/DeleteQueueGroup', { group: 'post' });
 }
 
 /** @type {Step} */
@@ -76,4 +88,4 @@ async function showsWhyAQueueIsStuck(user) {
   await call('TopicService/DeleteTopic', { topic: 'jobs' });
 }
 
-module.exports = [pausesAQueue, redrivesInAQueue, showsWhyAQueueIsStuck];
+module.exports = [createsAQueue, pausesAQueue, redrivesInAQueue, showsWhyAQueueIsStuck];

@@ -109,7 +109,7 @@ async function accountsForEveryRecord(user) {
     Array.from({ length: 12_000 }, (_, i) => ({ value: base64(`n${i}`) })),
   );
   await user.click('Resume');
-  await user.sees('300 records read · 11,700 skipped');
+  await user.sees('300 records read · up to 11,700 skipped');
   await user.fill({ From: 'Beginning' });
   await user.sees('List full');
   await user.page.getByRole('listbox').press('End');

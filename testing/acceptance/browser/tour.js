@@ -13,6 +13,8 @@ const orderSteps = require('./order-steps');
 const queueSteps = require('./queue-steps');
 const recordSteps = require('./record-steps');
 const schemaSteps = require('./schema-steps');
+const searchSteps = require('./search-steps');
+const unitSteps = require('./unit-steps');
 const { runSteps } = require('./user');
 
 /** @typedef {import('./user').Step} Step */
@@ -186,6 +188,8 @@ proxy.listen(0, '127.0.0.1', async () => {
     ...jobSteps,
     ...orderSteps,
     ...schemaSteps.main,
+    ...unitSteps,
+    ...searchSteps,
     resumesAfterHidingAndAfterItsBrokerDied,
     guidesThroughAnEmptyCluster,
     staysBelowThePathOfTheProxy,

@@ -2,16 +2,17 @@
 // The frame of the console: navigation, connection state, and the screen that the address names.
 
 import { asError } from './lib/api.js';
-import { a, div, footer, header, img, kbd, main, nav, p, small, span, strong } from './lib/dom.js';
-import { finishIssuerLogin, loginError, may, needsLogin, security } from './lib/login.js';
+import { a, div, footer, header, img, kbd, main, nav, p, small } from './lib/dom.js';
+import { finishIssuerLogin, loginError, may, needsLogin } from './lib/login.js';
 import { address, hrefOf, param } from './lib/router.js';
-import { apiAccess, disconnected, knownBrokers, serverInfo, useSession } from './lib/session.js';
+import { apiAccess, serverInfo, useSession } from './lib/session.js';
 import { colorScheme, onSharedChange, timeZone } from './lib/state.js';
 import { topicOf } from './schemas/subjects.js';
 import { AccessScreen } from './screens/access.js';
 import { AccountScreen, accountLinks, loginScreen, missingRole } from './screens/account.js';
 import { ApiScreen } from './screens/api-explorer.js';
 import { BrokerScreen, BrokersScreen } from './screens/brokers.js';
+import { connectivityBanner } from './screens/connectivity.js';
 import { EventsScreen } from './screens/events.js';
 import { GroupScreen, GroupsScreen } from './screens/groups.js';
 import { healthBadge } from './screens/health.js';
@@ -24,7 +25,7 @@ import { TopicScreen, TopicsScreen } from './screens/topics.js';
 import { actionButton, segmented } from './ui/controls.js';
 import { icon } from './ui/icons.js';
 import { listenForShortcuts, showShortcuts } from './ui/keyboard.js';
-import { badge, inRow, notice, pageHead, stack } from './ui/layout.js';
+import { badge, pageHead, stack } from './ui/layout.js';
 import { closeDialogs, overlays } from './ui/overlays.js';
 import { errorNotice } from './ui/problems.js';
 import { useErrorBoundary, useLayoutEffect, useState } from './vendor/hooks.js';
@@ -107,25 +108,6 @@ function preferences() {
   );
 }
 
-function disconnectedBanner() {
-  const { brokerId } = serverInfo.get();
-  const others = knownBrokers().filter((broker) => broker.brokerId !== brokerId && broker.httpEndpoint);
-  return notice(
-    'bad',
-    span(strong(`${brokerId ? `Broker ${brokerId}` : 'The broker'} does not answer. `), 'This page shows old data until it reconnects.'),
-    inRow(
-      others
-        .slice(0, 4)
-        .map((broker) =>
-          a(
-            { class: 'button small', href: `${security.get()?.tls ? 'https' : 'http'}://${broker.httpEndpoint}/${location.hash}` },
-            `Open on broker ${broker.brokerId}`,
-          ),
-        ),
-    ),
-  );
-}
-
 /**
  * Keeps the navigation working if a screen fails to draw.
  * @param {{content: Child}} props
@@ -168,7 +150,7 @@ function App() {
     scrollTo(0, 0);
   }, [id, name, tab, param('page')]);
   useLayoutEffect(focusScreen, [key]);
-  const banner = disconnected.get() && disconnectedBanner();
+  const banner = connectivityBanner(['overview', 'brokers'].includes(id));
   if (needsLogin()) return main({ class: 'stack login', tabIndex: -1 }, banner, loginScreen());
   // No screen calls the broker before the caller is known.
   const content = apiAccess.get() ? screenAt(id, name, tab) : p({ class: 'loading' }, 'Loading…');

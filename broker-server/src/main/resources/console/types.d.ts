@@ -44,10 +44,25 @@ type Part = 'key' | 'value';
 /** The head has one character per byte. A null key or value is undefined. */
 type Preview = { head: string; size: number } | undefined;
 
+/** A field of a JSON value. */
+interface FieldPath {
+  title: string;
+  names: string[];
+}
+
+/** A record that has passed the filters, with its key and value decoded. */
+interface Match extends Pick<Row, 'partition' | 'offset' | 'timeMs' | 'size' | 'error'> {
+  record: Api.Record;
+}
+
 interface Row {
   partition: number;
   offset: number;
   timeMs: number;
+  /** By the producer's clock. */
+  timestampMs?: string;
+  /** One for each chosen column. */
+  fields: Preview[];
   key: Preview;
   value: Preview;
   /** Of the stored value. */
@@ -66,6 +81,7 @@ interface RecordSelection {
   filter?: Api.Filter;
   search: string;
   field: string;
+  columns: FieldPath[];
   keys: string;
   values: string;
 }
@@ -124,6 +140,8 @@ interface Order {
   dangerous?: boolean;
   /** A text that must be typed before it runs. */
   confirmation?: string;
+  /** Loads what the form needs before it is shown. The result replaces these parts of the order. */
+  prepare?(signal: AbortSignal): Promise<Partial<Order>>;
   /** Must change nothing. Throws if the values are invalid. */
   plan(values: Values): Plan | Promise<Plan>;
 }

@@ -73,3 +73,16 @@ export function hexDump(bytes, from, to) {
   }
   return lines.join('\n');
 }
+
+/**
+ * A member of a record's JSON line. Bytes that are not text go by a name such as valueBase64.
+ * @param {string} name
+ * @param {string | undefined} base64
+ */
+export function jsonField(name, base64) {
+  const text = base64 === undefined ? null : readableText(fromBase64(base64));
+  return text === undefined ? { [`${name}Base64`]: base64 } : { [name]: text };
+}
+
+/** @param {Api.Header[]} headers */
+export const jsonHeaders = (headers) => headers.map(({ key = '', value = '' }) => ({ key, ...jsonField('value', value) }));

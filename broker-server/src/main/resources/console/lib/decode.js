@@ -7,7 +7,7 @@ const BYTES_MAX = 1024 * 1024;
 const DEPTH_MAX = 40;
 
 /** Every read past the end throws. */
-class Input {
+export class Input {
   at = 0;
 
   /** @param {Uint8Array} bytes */

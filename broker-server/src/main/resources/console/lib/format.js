@@ -42,6 +42,18 @@ export const perMinute = (value) => `${formatAmount(60 * num(value))}/min`;
  */
 export const plural = (value, one, many = `${one}s`) => `${formatCount(value)} ${num(value) === 1 ? one : many}`;
 
+/**
+ * A count of records that is a difference of offsets. Any topic can have gaps: its settings do not show Kafka's transactions.
+ * @param {Numeric} offsets
+ */
+export const formatBound = (offsets) => `${num(offsets) > 0 ? '≤ ' : ''}${formatCount(offsets)}`;
+
+/**
+ * The same in a sentence.
+ * @param {Numeric} offsets
+ */
+export const upToRecords = (offsets) => `${num(offsets) > 0 ? 'up to ' : ''}${plural(offsets, 'record')}`;
+
 /** @param {Numeric} value */
 export function formatBytes(value) {
   const power = Math.min(5, Math.floor(Math.log2(Math.max(1, num(value))) / 10));

@@ -58,23 +58,40 @@ export function foldedJson(json) {
 /** @type {(line: string, depth: number) => boolean} */
 const closes = (line, depth) => line.search(/\S/) === 2 * (depth - 1);
 
+/** @param {string} json valid JSON */
+export const compactJson = (json) =>
+  json
+    .match(TOKEN)
+    ?.join('')
+    .replace(/[\r\n]/g, '') ?? '';
+
 /**
- * Whether JSON has this value at a path. Each element of an array is tried, and numbers are compared as they are written.
- * @param {string} json
- * @param {string[]} path
- * @param {string} wanted
+ * The members of an object, or the elements of an array under their indexes. Each value stays JSON text.
+ * @param {string} json valid JSON without space around it
  */
-export function hasField(json, path, wanted) {
-  /** @type {(key: string, value: unknown, context?: {source?: string}) => unknown} */
-  const asWritten = (_, value, context) => (typeof value === 'number' && context?.source ? context.source : value);
-  try {
-    let values = [JSON.parse(json, asWritten)].flat();
-    for (const name of path) values = values.flatMap((value) => (value instanceof Object && Object.hasOwn(value, name) ? value[name] : []));
-    return values.some((value) => !(value instanceof Object) && String(value) === wanted);
-  } catch {
-    return false;
+export function membersOf(json) {
+  /** @type {[name: string, json: string][]} */
+  const members = [];
+  let [depth, start] = [0, 1];
+  let name;
+  for (const { 0: token, index } of json.matchAll(TOKEN)) {
+    if (depth === 1 && ':,]}'.includes(token)) {
+      const text = json.slice(start, index).trim();
+      if (token === ':') name = JSON.parse(text);
+      else members.push([name ?? String(members.length), text]);
+      start = index + 1;
+    }
+    if (token === '{' || token === '[') depth++;
+    else if (token === '}' || token === ']') depth--;
   }
+  return members;
 }
+
+/**
+ * Replaces JSON's escapes by their characters, wherever they stand.
+ * @param {string} text
+ */
+export const unescaped = (text) => text.replace(/\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g, (each) => JSON.parse(`"${each}"`));
 
 /** @param {string} json */
 function colorJson(json) {

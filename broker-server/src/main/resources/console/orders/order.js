@@ -9,13 +9,14 @@ import { refreshAll, useQuery } from '../lib/query.js';
 import { apiAccess, disconnected } from '../lib/session.js';
 import { actionButton, commandBox, FormField } from '../ui/controls.js';
 import { muted, notice, stack } from '../ui/layout.js';
-import { closeDialogs, openDialog, showToast } from '../ui/overlays.js';
+import { closeDialogs, focusFirstField, openDialog, showToast } from '../ui/overlays.js';
 import { errorNotice, whenLoaded } from '../ui/problems.js';
 import { dataTable } from '../ui/table.js';
-import { useRef, useState } from '../vendor/hooks.js';
+import { useLayoutEffect, useRef, useState } from '../vendor/hooks.js';
 import { h } from '../vendor/preact.js';
 
 const PLAN_DELAY_MS = 150;
+const PREPARE_TIMEOUT_MS = 10_000;
 const PLAN_ROWS_MAX = 8;
 
 /**
@@ -25,7 +26,7 @@ const PLAN_ROWS_MAX = 8;
 export function orderButton(text, order, style = '') {
   const onClick = () => {
     const opened = order();
-    openDialog(opened.title, h(OrderForm, { order: opened }));
+    openDialog(opened.title, h(opened.prepare ? PreparedForm : OrderForm, { order: opened }));
   };
   const needs = security.get() && order().needs;
   const denial =
@@ -72,6 +73,23 @@ function planView({ data, previous, error }, missing) {
   );
 }
 
+/**
+ * The form also works if its preparation fails.
+ * @param {{order: Order}} props
+ */
+function PreparedForm({ order }) {
+  const query = useQuery(
+    async (signal) => order.prepare?.(AbortSignal.any([signal, AbortSignal.timeout(PREPARE_TIMEOUT_MS)])).catch(asError),
+    [],
+    0,
+  );
+  return whenLoaded(query, (prepared) =>
+    prepared instanceof Error
+      ? stack(notice('warn', `The form could not be filled in for you. ${prepared.message}`), h(OrderForm, { order }))
+      : h(OrderForm, { order: { ...order, ...prepared } }),
+  );
+}
+
 /** @param {{order: Order}} props */
 function OrderForm({ order }) {
   const { fields = [], confirmation = '' } = order;
@@ -81,6 +99,7 @@ function OrderForm({ order }) {
   const [typed, setTyped] = useState('');
   const [attempt, setAttempt] = useState(/** @type {{running?: boolean, error?: Error}} */ ({}));
   const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
+  useLayoutEffect(() => focusFirstField(ref.current), []);
   const shown = fields.filter((field) => field.when?.(values) ?? true);
   const missing = shown.find((field) => field.required && !values[field.name]);
   const planned = useQuery(

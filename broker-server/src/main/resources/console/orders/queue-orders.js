@@ -3,13 +3,58 @@
 
 import { asError, call } from '../lib/api.js';
 import { formatCount, num, partitionName, plural } from '../lib/format.js';
+import { hrefOf } from '../lib/router.js';
 import { almadiaLine, curlLine } from '../lib/shell.js';
-import { parseWhole, parseWholes } from '../lib/units.js';
+import { parseQuantity, parseWhole, parseWholes, TIME_UNITS } from '../lib/units.js';
 import { errorText, placeOf } from '../queues/cells.js';
 import { muted, notice } from '../ui/layout.js';
 import { planTable } from './order.js';
 
 /** @typedef {import('../queues/trouble.js').Queue} Queue */
+
+/** @returns {Order} */
+export const createQueue = () => ({
+  title: 'Create a queue group',
+  verb: 'Create queue',
+  needs: ['GROUP_MANAGE'],
+  fields: [
+    { name: 'group', label: 'Name', placeholder: 'mail', required: true, size: 'half' },
+    { name: 'topics', label: 'Topics', placeholder: 'jobs, urgent-jobs', required: true, size: 'half' },
+    { name: 'from', label: 'Jobs', choices: Object.entries({ '': 'All records', end: 'Only new records' }), size: 'half' },
+    { name: 'keyOrder', label: 'Key order', choices: Object.entries({ '': 'Off', on: 'One job of a key at a time' }), size: 'half' },
+    { name: 'deadLetter', label: 'Dead-letter topic', placeholder: 'none', size: 'half' },
+    { name: 'deliveries', label: 'Max deliveries', placeholder: 'default', size: 'narrow' },
+    { name: 'lease', label: 'Lease', placeholder: '30s', size: 'narrow' },
+  ],
+  async plan({ group, topics: names, from, keyOrder, deadLetter, deliveries, lease }) {
+    const topics = names.split(/[\s,]+/).filter(Boolean);
+    const config = {
+      keyOrder: Boolean(keyOrder),
+      deadLetterTopic: deadLetter || undefined,
+      maxDeliveries: deliveries ? parseWhole(deliveries) : undefined,
+      leaseMs: lease ? Number(parseQuantity(lease, TIME_UNITS)) : undefined,
+    };
+    // The call has no dry run, so the plan checks the topics.
+    for (const topic of [...topics, deadLetter].filter(Boolean)) await call('TopicService/GetTopic', { topic });
+    return {
+      effect: `Creates ${group}, which leases ${from ? 'new' : 'all'} records of ${topics.join(', ')} to workers.`,
+      detail: !deadLetter && muted('Without a dead-letter topic, dead jobs are discarded.'),
+      command: almadiaLine('queues create', [group], {
+        topic: topics,
+        from,
+        'key-order': config.keyOrder,
+        'dead-letter': deadLetter,
+        'max-deliveries': config.maxDeliveries,
+        lease,
+      }),
+      async run() {
+        await call('QueueService/CreateQueueGroup', { group, topics, config, start: from ? { latest: {} } : undefined });
+        location.hash = hrefOf(['queues', group]);
+        return `Created ${group}.`;
+      },
+    };
+  },
+});
 
 /**
  * @param {string} group

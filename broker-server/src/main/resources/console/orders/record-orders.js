@@ -2,24 +2,17 @@
 // Orders that produce a record.
 
 import { call, failureError } from '../lib/api.js';
-import { base64Size, fromBase64, readableText, toBase64 } from '../lib/bytes.js';
+import { base64Size, jsonField, jsonHeaders, toBase64 } from '../lib/bytes.js';
 import { a } from '../lib/dom.js';
 import { formatBytes, formatDuration, num, partitionName } from '../lib/format.js';
 import { hrefOf } from '../lib/router.js';
 import { almadiaLine, pipeInto } from '../lib/shell.js';
 import { parsePairs, parseWhole } from '../lib/units.js';
-import { subjectLink } from '../schemas/subjects.js';
+import { prettyText, subjectLink } from '../schemas/subjects.js';
+import { loadSample, versionsOf } from '../schemas/topic-schemas.js';
 import { muted, notice } from '../ui/layout.js';
+import { jsonViewer } from '../ui/text-viewer.js';
 import { checkOf, PARTS, subjectOf } from './topic-config.js';
-
-/**
- * @param {string} name
- * @param {string | undefined} base64
- */
-function jsonField(name, base64) {
-  const text = base64 === undefined ? null : readableText(fromBase64(base64));
-  return text === undefined ? { [`${name}Base64`]: base64 } : { [name]: text };
-}
 
 /**
  * Leaves out timestamp and record id: with the same id, the topic could drop the copy as a duplicate.
@@ -39,7 +32,7 @@ export function produceLine({ topic = '', partition }, { key, value, headers = [
   const json = {
     ...(key !== undefined && jsonField('key', key)),
     ...jsonField('value', value),
-    ...(headers.length > 0 && { headers: headers.map((each) => ({ key: each.key ?? '', ...jsonField('value', each.value ?? '') })) }),
+    ...(headers.length > 0 && { headers: jsonHeaders(headers) }),
   };
   return pipeInto(JSON.stringify(json), almadiaLine('produce', [topic], { 'from-json': true, partition }));
 }
@@ -130,16 +123,22 @@ function encodeLine({ topic = '', partition }, values) {
 /**
  * @param {Api.Topic} topic
  * @param {Values} values
+ * @param {Values} suggested the values that the topic's schemas gave the form
  * @returns {Promise<Plan>}
  */
-async function planRecord({ topic, partitions = 1 }, values) {
+async function planRecord({ topic, config, partitions = 1 }, values, suggested = {}) {
   const partition = values.partition ? parseWhole(values.partition) : undefined;
   if (num(partition) < 0 || num(partition) >= partitions) throw new Error(`${topic} has the partitions 0 to ${partitions - 1}.`);
   const headers = parsePairs(values.headers).map(([key, text]) => ({ key, value: toBase64(text) }));
   const record = { key: toBase64(values.key) || undefined, value: encodeValue(values.value, values.valueFormat), headers };
   const isEncoded = values.valueFormat === 'json';
-  if (isEncoded && !values.value) return { effect: 'Write the value as JSON to see the plan.' };
-  const detail = [];
+  if (isEncoded && !values.value) {
+    const sample = await loadSample(values.valueSubject || subjectOf({ topic, config }, 'value'), values.valueMessage);
+    return { effect: 'Write the value as JSON to see the plan. This is a sample of its schema:', detail: jsonViewer('Sample', sample) };
+  }
+  const detail = PARTS.filter((part) => suggested[part] && values[part] && values[`${part}Format`] === 'text').map((part) =>
+    notice('warn', `The ${part}s of this topic have a schema. Consumers that expect it cannot read text.`),
+  );
   for (const part of PARTS.filter((each) => values[each] && values[`${each}Format`] === 'json')) {
     const names = { subject: values[`${part}Subject`], messageName: values[`${part}Message`] };
     const encoded = await call('SchemaService/Encode', { topic, isKey: part === 'key', ...names, json: [values[part]] });
@@ -152,21 +151,53 @@ async function planRecord({ topic, partitions = 1 }, values) {
 
 /**
  * @param {Api.Topic} topic
+ * @returns {Field[]}
+ */
+const recordFields = (topic) => [
+  { name: 'key', label: 'Key', placeholder: 'none' },
+  formatField(topic, 'key'),
+  formatField(topic, 'value', { base64: 'Base64', null: 'Null' }),
+  { name: 'partition', label: 'Partition', placeholder: 'by key', size: 'narrow' },
+  { name: 'value', label: 'Value', rows: 5, when: ({ valueFormat }) => valueFormat !== 'null' },
+  ...PARTS.flatMap((part) => schemaFields(topic, part)),
+  { name: 'headers', label: 'Headers', rows: 2, placeholder: 'name=value, one per line' },
+];
+
+/**
+ * A key or value that has a subject starts as a sample of it, to be encoded.
+ * @param {Api.Topic} topic
+ * @param {AbortSignal} signal
+ * @returns {Promise<Partial<Order>>}
+ */
+async function withSamples(topic, signal) {
+  /** @type {Values} */
+  const suggested = {};
+  for (const part of PARTS) {
+    const subject = (await versionsOf(topic, part, signal)).find(({ deleted }) => !deleted)?.subject;
+    if (!subject) continue;
+    const sample = await loadSample(subject, '', signal);
+    suggested[part] = part === 'key' ? sample : prettyText(sample);
+    suggested[`${part}Format`] = 'json';
+    suggested[`${part}Subject`] = subject === subjectOf(topic, part) ? '' : subject;
+  }
+  const fields = recordFields(topic).map((field) => ({
+    ...field,
+    initial: suggested[field.name] ?? field.initial,
+    ...(field.name === 'value' && suggested.value && { rows: 7, help: 'It starts as a sample of the schema.' }),
+  }));
+  return { fields, plan: (values) => planRecord(topic, values, suggested) };
+}
+
+/**
+ * @param {Api.Topic} topic
  * @returns {Order}
  */
 export const produceRecord = (topic) => ({
   title: `Produce to ${topic.topic}`,
   verb: 'Send',
   needs: ['TOPIC_WRITE', topic.topic],
-  fields: [
-    { name: 'key', label: 'Key', placeholder: 'none' },
-    formatField(topic, 'key'),
-    formatField(topic, 'value', { base64: 'Base64', null: 'Null' }),
-    { name: 'partition', label: 'Partition', placeholder: 'by key', size: 'narrow' },
-    { name: 'value', label: 'Value', rows: 5, when: ({ valueFormat }) => valueFormat !== 'null' },
-    ...PARTS.flatMap((part) => schemaFields(topic, part)),
-    { name: 'headers', label: 'Headers', rows: 2, placeholder: 'name=value, one per line' },
-  ],
+  fields: recordFields(topic),
+  prepare: (signal) => withSamples(topic, signal),
   plan: (values) => planRecord(topic, values),
 });
 

@@ -23,6 +23,17 @@ export const RETENTION_TIME = {
   about: 'How long records are kept, such as 12h, 7d or forever.',
 };
 
+/** @type {TopicSetting} */
+export const COMPACTION = {
+  key: 'compaction',
+  field: 'compaction',
+  copied: true,
+  fallback: 'off',
+  closed: true,
+  words: { off: 'COMPACTION_OFF', on: 'COMPACTION_ON' },
+  about: 'Removes a record once a newer one has its key. Records then need a key.',
+};
+
 /** @type {TopicSetting[]} */
 export const TOPIC_SETTINGS = [
   RETENTION_TIME,
@@ -58,15 +69,7 @@ export const TOPIC_SETTINGS = [
     words: { ...UNLIMITED, default: '0' },
     about: 'How much each partition keeps for that group. Required with retention.group.',
   },
-  {
-    key: 'compaction',
-    field: 'compaction',
-    copied: true,
-    fallback: 'off',
-    closed: true,
-    words: { off: 'COMPACTION_OFF', on: 'COMPACTION_ON' },
-    about: 'Removes a record once a newer one has its key. Records then need a key.',
-  },
+  COMPACTION,
   {
     key: 'compaction.min.age',
     field: 'compactionMinAgeMs',

@@ -2,7 +2,7 @@
 // Orders that create, change and delete topics. A change carries the etag of the topic that its dialog showed.
 
 import { asError, call } from '../lib/api.js';
-import { formatBytes, formatCount, num, partitionName, plural } from '../lib/format.js';
+import { formatBytes, formatCount, num, partitionName, plural, upToRecords } from '../lib/format.js';
 import { may } from '../lib/login.js';
 import { hrefOf } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
@@ -10,7 +10,7 @@ import { parsePairs, parseWhole } from '../lib/units.js';
 import { queuesOf } from '../queues/trouble.js';
 import { muted, notice } from '../ui/layout.js';
 import { planTable } from './order.js';
-import { isCompacted, RETENTION_TIME, settingField, settingText, settingValue, TOPIC_SETTINGS } from './topic-config.js';
+import { COMPACTION, isCompacted, RETENTION_TIME, settingField, settingText, settingValue, TOPIC_SETTINGS } from './topic-config.js';
 
 const QUEUE_PAGES_MAX = 20;
 
@@ -23,23 +23,27 @@ export const createTopic = () => ({
     { name: 'name', label: 'Name', placeholder: 'payments', required: true },
     { name: 'partitions', label: 'Partitions', initial: '6', required: true, size: 'half', help: 'Adding more later moves keys.' },
     { name: 'replicas', label: 'Replication factor', placeholder: 'default', size: 'half' },
-    settingField(RETENTION_TIME),
+    { ...settingField(COMPACTION), size: 'half' },
+    { ...settingField(RETENTION_TIME), initial: '', placeholder: '7d; forever with compaction', required: false, size: 'half' },
   ],
-  async plan({ name, partitions, replicas, [RETENTION_TIME.key]: retention }) {
-    const custom = retention !== RETENTION_TIME.fallback;
+  async plan({ name, partitions, replicas, ...values }) {
+    const settings = [COMPACTION, RETENTION_TIME].filter((each) => (each === COMPACTION ? values[each.key] === 'on' : values[each.key]));
     const topic = {
       topic: name,
       partitions: parseWhole(partitions),
       replicationFactor: replicas ? parseWhole(replicas) : undefined,
-      config: custom ? { retentionTimeMs: settingValue(RETENTION_TIME, retention) } : {},
+      config: Object.fromEntries(settings.map((each) => [each.field, settingValue(each, values[each.key])])),
     };
     const checked = await call('TopicService/CreateTopic', { topic, validateOnly: true });
     return {
       effect: `Creates ${name} with ${plural(topic.partitions, 'partition')} and ${plural(checked.topic?.replicationFactor, 'replica')} of each.`,
+      detail: muted(
+        `${isCompacted(topic.config) ? 'The newest record of each key is' : 'Records are'} kept ${settingText(RETENTION_TIME, checked.topic?.config)}.`,
+      ),
       command: almadiaLine('topics create', [name], {
         partitions: topic.partitions,
         'replication-factor': topic.replicationFactor,
-        config: custom && `${RETENTION_TIME.key}=${retention}`,
+        config: settings.map(({ key }) => `${key}=${values[key]}`),
       }),
       async run() {
         await call('TopicService/CreateTopic', { topic });
@@ -52,7 +56,7 @@ export const createTopic = () => ({
 
 /** @param {Api.RetentionImpact} impact */
 const impactNotice = ({ records, bytes, unknownPartitions = [] }) => [
-  num(records) > 0 && notice('warn', `This permanently removes ${plural(records, 'record')} (${formatBytes(bytes)}).`),
+  num(records) > 0 && notice('warn', `This permanently removes ${upToRecords(records)} (${formatBytes(bytes)}).`),
   unknownPartitions.length > 0 && notice('warn', `${plural(unknownPartitions.length, 'partition')} did not answer and may lose records.`),
   num(records) + unknownPartitions.length === 0 && muted('No record is removed now.'),
 ];
@@ -254,9 +258,9 @@ export const trimPartition = (source) => ({
     const request = { topic: source.topic, partition: source.partition, beforeOffset: String(parseWhole(before)) };
     const { removedRecords, removedBytes } = await call('TopicService/TrimPartition', { ...request, validateOnly: true });
     return {
-      effect: `Permanently removes ${plural(removedRecords, 'record')} (${formatBytes(removedBytes)}).`,
+      effect: `Permanently removes ${upToRecords(removedRecords)} (${formatBytes(removedBytes)}).`,
       command: almadiaLine('topics trim', [partitionName(source)], { 'before-offset': request.beforeOffset }),
-      run: () => call('TopicService/TrimPartition', request).then((done) => `Removed ${plural(done.removedRecords, 'record')}.`),
+      run: () => call('TopicService/TrimPartition', request).then((done) => `Removed ${upToRecords(done.removedRecords)}.`),
     };
   },
 });

@@ -2,10 +2,10 @@
 // The open jobs of a queue.
 
 import { revealInvisible } from '../lib/bytes.js';
-import { header, small } from '../lib/dom.js';
+import { a, header, small } from '../lib/dom.js';
 import { enumWords, formatCount, formatDuration, formatTime, num, plural } from '../lib/format.js';
 import { useCall } from '../lib/query.js';
-import { param } from '../lib/router.js';
+import { hrefOf, param } from '../lib/router.js';
 import { orderButton } from '../orders/order.js';
 import { rejectJob, releaseJob } from '../orders/queue-orders.js';
 import { ParamField } from '../ui/controls.js';
@@ -78,10 +78,19 @@ function jobTable(queue, jobs) {
  * @param {Queue} queue
  * @param {Api.ListJobsResponse} page
  */
-function noJobs({ stats }, { nextPageToken }) {
+function noJobs({ topic, stats, unavailablePartitions }, { nextPageToken }) {
   if (nextPageToken || param('page')) return emptyState('No jobs on this page', 'Other pages may have some.');
+  const untouched = num(stats?.backlog) - num(stats?.leased) - num(stats?.waiting) - num(stats?.dead);
+  if (untouched > 0 && ['', 'JOB_STATE_READY'].includes(param('show')))
+    return emptyState(
+      `${plural(untouched, 'job of this queue waits', 'jobs of this queue wait')} for a worker`,
+      'Jobs are listed here once a worker has asked for them. Until then, they are records of the topic.',
+      a({ class: 'button', href: hrefOf(['topics', topic], { partition: param('partition') }) }, 'Show the records'),
+    );
   if (param('show') || param('partition')) return emptyState('No job matches', 'Finished jobs and dead letters are not in this list.');
-  return emptyState('No open jobs', stats?.backlog ? 'The jobs of the backlog appear here once a worker asks.' : 'All jobs are finished.');
+  return stats?.backlog || unavailablePartitions
+    ? emptyState('No jobs are listed', 'The tab Partitions shows the backlog.')
+    : emptyState('No open jobs', 'All jobs are finished.');
 }
 
 /** @param {{queue: Queue}} props */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One record in full.
 
-import { BASE_URL, delay } from '../lib/api.js';
+import { BASE_URL } from '../lib/api.js';
 import { fromBase64, lenientText, revealInvisible } from '../lib/bytes.js';
 import { decode, FORMATS, schemaId } from '../lib/decode.js';
 import { a, code, div, h2, header, section, strong } from '../lib/dom.js';
@@ -16,7 +16,7 @@ import { duplicateLetter, produceLine, produceRequest, sendAgain } from '../orde
 import { isMirrored, subjectOf } from '../orders/topic-config.js';
 import { errorText, manageNote } from '../queues/cells.js';
 import { subjectLink } from '../schemas/subjects.js';
-import { actionButton, CopyButton, iconButton, segmented } from '../ui/controls.js';
+import { actionButton, CopyButton, download, iconButton, segmented } from '../ui/controls.js';
 import { facts, inRow, muted, notice } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
 import { TextViewer, viewsOf } from '../ui/text-viewer.js';
@@ -57,17 +57,6 @@ function SchemaName({ id, subject }) {
   const { versions = [] } = useCall('SchemaService/ListSchemas', { id, includeDeleted: true }, 0).data ?? {};
   const named = versions.findLast((each) => each.subject === subject) ?? versions[0];
   return [a({ href: hrefOf(['schemas'], { id }) }, `id ${id}`), named && [' · ', subjectLink(named)]];
-}
-
-/**
- * @param {Uint8Array<ArrayBuffer>} bytes
- * @param {string} name
- */
-async function download(bytes, name) {
-  const href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
-  Object.assign(document.createElement('a'), { href, download: name }).click();
-  await delay(10_000);
-  URL.revokeObjectURL(href);
 }
 
 /** @param {string | undefined} base64 */
@@ -126,7 +115,7 @@ function drawRecord(topic, id, { source, batch, record, json, bytes, decodedByte
         inRow(
           actionButton(
             `Download ${formatBytes(bytes.length)}`,
-            () => download(bytes, `${source.topic}-${id.replace('/', '-')}.bin`),
+            () => download([bytes], `${source.topic}-${id.replace('/', '-')}.bin`),
             'quiet small',
           ),
           (shown || views.text) && h(CopyButton, { text: () => lenientText(shown || bytes) }),

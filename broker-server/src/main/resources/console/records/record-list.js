@@ -13,21 +13,44 @@ const NARROW = matchMedia('(max-width: 760px)');
 /** @type {Record<string, number | undefined>} */
 const KEY_STEPS = { ArrowDown: 1, j: 1, ArrowUp: -1, k: -1, PageDown: 10, PageUp: -10, End: ROWS_MAX, Home: -ROWS_MAX };
 
+const showsTimestamp = () => param('clock') === 'timestamp';
+
+/** @param {Row} row */
+function timeCell({ timeMs, timestampMs }) {
+  if (!showsTimestamp()) return formatTime(timeMs, true);
+  return timestampMs ? formatTime(timestampMs, true) : span({ class: 'tag' }, 'none');
+}
+
+/**
+ * Chosen fields take the place of the value, unless it has none of them.
+ * @param {Row} row
+ */
+const valueCell = ({ fields, value, error }) =>
+  fields.some(Boolean)
+    ? span(
+        { class: 'value split' },
+        fields.map((field) => span(field ? drawPreview(field, param('search')) : span({ class: 'tag' }, 'absent'))),
+      )
+    : span({ class: 'value' }, notDecoded(error), drawPreview(value, param('search')));
+
 /** @param {Row} row */
 const cells = (row) => [
-  span({ class: 'time' }, formatTime(row.timeMs, true)),
+  span({ class: 'time' }, timeCell(row)),
   span({ class: 'offset' }, rowId(row)),
   span({ class: 'key' }, drawPreview(row.key, param('search'))),
-  span({ class: 'value' }, notDecoded(row.error), drawPreview(row.value, param('search'))),
+  valueCell(row),
   span({ class: 'size' }, row.value && formatBytes(row.size)),
 ];
 
-const columnTitles = () =>
+/** @param {FieldPath[]} columns */
+const columnTitles = (columns) =>
   div(
     { class: 'record titles', 'aria-hidden': true },
-    Object.entries({ time: 'Appended', offset: 'Partition/offset', key: 'Key', value: 'Value', size: 'Size' }).map(([name, title]) =>
-      span({ class: name }, title),
-    ),
+    span({ class: 'time' }, showsTimestamp() ? 'Timestamp' : 'Appended'),
+    span({ class: 'offset' }, 'Partition/offset'),
+    span({ class: 'key' }, 'Key'),
+    span({ class: 'value split' }, columns.length > 0 ? columns.map(({ title }) => span({ title }, title)) : 'Value'),
+    span({ class: 'size' }, 'Size'),
   );
 
 /**
@@ -55,8 +78,8 @@ function useHeldRows(reader, inUse) {
   return { rows: shown.rows, unseen: reader.matched - shown.matched, hold: () => setHeld(reader.live ? shown : undefined), release };
 }
 
-/** @param {{reader: import('./reader.js').RecordReader}} props */
-export function RecordList({ reader }) {
+/** @param {{reader: import('./reader.js').RecordReader, columns: FieldPath[]}} props */
+export function RecordList({ reader, columns }) {
   const [scrollTop, setScrollTop] = useState(0);
   const ref = useRef(/** @type {HTMLDivElement | null} */ (null));
   const selectedId = param('record');
@@ -90,7 +113,7 @@ export function RecordList({ reader }) {
   const handlers = { onKeyDown, onScroll, onPointerDown: hold };
   return div(
     { class: 'record-list' },
-    columnTitles(),
+    columnTitles(columns),
     unseen > 0 && actionButton(`Show ${plural(unseen, 'new record')}`, showNewest, 'primary small unseen'),
     div(
       { ref, role: 'listbox', tabIndex: 0, 'aria-label': 'Records', 'aria-activedescendant': active, ...handlers },

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The records of a topic: filters, the state of the read, the list and the open record.
 
-import { asError, BASE_URL, call } from '../lib/api.js';
+import { asError, BASE_URL } from '../lib/api.js';
 import { toBase64 } from '../lib/bytes.js';
 import { FORMATS } from '../lib/decode.js';
-import { a, code, div, header, progress, span } from '../lib/dom.js';
-import { formatCount, num, plural } from '../lib/format.js';
+import { a, div, header } from '../lib/dom.js';
+import { formatCount } from '../lib/format.js';
 import { security } from '../lib/login.js';
-import { useQuery, useTask } from '../lib/query.js';
 import { hrefWith, param, setParams } from '../lib/router.js';
 import { disconnected } from '../lib/session.js';
 import { almadiaLine, curlTo, serverEndpoint } from '../lib/shell.js';
@@ -16,18 +15,22 @@ import { orderButton } from '../orders/order.js';
 import { produceRecord } from '../orders/record-orders.js';
 import { isCompacted, isMirrored } from '../orders/topic-config.js';
 import { actionButton, commandBox, ParamField, segmented } from '../ui/controls.js';
-import { badge, emptyState, inRow, muted, notice } from '../ui/layout.js';
-import { errorNotice, whenLoaded } from '../ui/problems.js';
+import { badge, emptyState, inRow, notice } from '../ui/layout.js';
+import { openDialog } from '../ui/overlays.js';
+import { errorNotice } from '../ui/problems.js';
 import { useState } from '../vendor/hooks.js';
 import { h } from '../vendor/preact.js';
+import { parseConditions } from './conditions.js';
+import { ExportDialog } from './export-dialog.js';
+import { parseColumns } from './fields.js';
+import { KeyLookup } from './key-lookup.js';
 import { RecordReader, ROWS_MAX } from './reader.js';
+import { readingProgress, useReading } from './reading-state.js';
 import { RecordDetail } from './record-detail.js';
 import { RecordList } from './record-list.js';
-import { drawPreview, fieldFilter, notDecoded, previewOf } from './rows.js';
-import { decodeOne, readable } from './schema-decoder.js';
 
 const LANGUAGES = { shell: 'Command', curl: 'curl', java: 'Java', python: 'Python', node: 'Node.js' };
-const REDRAW_MS = 200;
+const CLOCKS = Object.entries({ '': 'Appended', timestamp: 'Timestamp' });
 const SHOWN_AS = [
   ['', 'Schema or text'],
   ['raw', 'Stored bytes'],
@@ -87,37 +90,6 @@ function firstRecordAdvice(topic) {
   );
 }
 
-/** @param {{topic: Api.Topic, text: string}} props */
-function LatestValue({ topic, text }) {
-  const query = useQuery(
-    async (signal) => {
-      const latest = await call('ConsumerService/GetLatest', { topic: topic.topic, key: toBase64(text) }, signal);
-      return { ...latest, json: (await decodeOne(topic, latest.record ?? {}, signal)).value };
-    },
-    [topic.topic, text],
-  );
-  return whenLoaded(query, ({ partition, offset, record, json }) => {
-    const id = `${num(partition)}/${num(offset)}`;
-    return record
-      ? inRow(
-          code(notDecoded(json?.error), drawPreview(previewOf(readable(record.value, json)))),
-          a({ href: hrefWith({ record: id }) }, `Record ${id}`),
-        )
-      : muted('This key has no value.');
-  });
-}
-
-/** @param {{topic: Api.Topic}} props */
-const KeyLookup = ({ topic }) =>
-  div(
-    { class: 'stack' },
-    div(
-      { class: 'fields filters' },
-      h(ParamField, { name: 'latest', label: 'Latest value of a key', placeholder: 'The whole key', size: 'half' }),
-    ),
-    param('latest') && div({ class: 'card padded', role: 'status' }, h(LatestValue, { topic, text: param('latest') })),
-  );
-
 /** @returns {Api.Position | undefined} */
 function startPosition() {
   const from = param('from');
@@ -130,20 +102,22 @@ function startPosition() {
  * @param {Api.Topic} topic
  * @returns {RecordSelection | Error}
  */
-function selectionInAddress({ topic = '', config: { schemaKey, schemaValue } = {} }) {
+function selectionInAddress({ topic = '', config: { schemaKey, schemaKeySubject, schemaValue } = {} }) {
   try {
     const headers = parsePairs(param('header')).map(([key, text]) => ({ key, value: toBase64(text) }));
     const filter = param('key') || headers.length > 0 ? { keyPrefix: toBase64(param('key')), headers } : undefined;
-    const [search, field, keys, values] = ['search', 'field', 'keys', 'values'].map(param);
-    fieldFilter(field); // Throws if it is malformed.
+    const [search, keys, values] = ['search', 'keys', 'values'].map(param);
+    const field = param('field').trim();
+    parseConditions(field); // Throws if it is malformed.
     return {
       topic,
-      config: { schemaKey, schemaValue },
+      config: { schemaKey, schemaKeySubject, schemaValue },
       partitions: [...new Set(parseWholes(param('partition')))],
       start: startPosition(),
       filter,
       search,
       field,
+      columns: parseColumns(param('columns')),
       keys,
       values,
     };
@@ -158,7 +132,8 @@ const filterBar = () =>
     div(
       { class: 'fields filters' },
       h(ParamField, { name: 'search', label: 'Search', type: 'search', placeholder: 'Text in key, value or headers', size: 'half' }),
-      h(ParamField, { name: 'field', label: 'Field', placeholder: 'status = paid', size: 'half' }),
+      h(ParamField, { name: 'field', label: 'Field', placeholder: 'status = paid and total > 100', size: 'half' }),
+      h(ParamField, { name: 'columns', label: 'Columns', placeholder: 'type, data.id', size: 'half' }),
       h(ParamField, { name: 'from', label: 'From', choices: STARTS, size: 'narrow' }),
       param('from') === 'time' && h(ParamField, { name: 'time', label: 'Time', type: 'time', size: 'half' }),
       param('from') === 'offset' && h(ParamField, { name: 'offset', label: 'Offset', placeholder: '0', size: 'narrow' }),
@@ -170,6 +145,7 @@ const filterBar = () =>
       h(ParamField, { name: 'header', label: 'Header', placeholder: 'name=value', size: 'narrow' }),
       h(ParamField, { name: 'keys', label: 'Keys as', choices: SHOWN_AS, size: 'narrow' }),
       h(ParamField, { name: 'values', label: 'Values as', choices: SHOWN_AS, size: 'narrow' }),
+      h(ParamField, { name: 'clock', label: 'Time shown', choices: CLOCKS, size: 'narrow' }),
     ),
   );
 
@@ -185,18 +161,6 @@ function stateBadge({ state, live, active, error, filtered, remaining }, paused)
   return live && remaining === 0 ? badge('Live', 'good') : badge(filtered ? 'Searching' : 'Reading', 'accent');
 }
 
-/** @param {RecordReader} reader */
-function counts({ filtered, matched, scanned, skipped, removed, undecoded, live }) {
-  const parts = [
-    filtered ? `${plural(matched, 'match', 'matches')} in ${plural(scanned, 'record')}` : `${plural(matched, 'record')} read`,
-    live && matched > ROWS_MAX && `newest ${formatCount(ROWS_MAX)} kept`,
-    skipped > 0 && `${formatCount(skipped)} skipped to keep up`,
-    removed > 0 && `${formatCount(removed)} removed before they were read`,
-    undecoded > 0 && `${formatCount(undecoded)} not decoded`,
-  ];
-  return span({ class: 'muted counts' }, parts.filter(Boolean).join(' · '));
-}
-
 /**
  * @param {RecordReader} reader
  * @param {Api.Topic} topic
@@ -204,6 +168,8 @@ function counts({ filtered, matched, scanned, skipped, removed, undecoded, live 
 function withoutRows(reader, topic) {
   if (reader.error) return null;
   if (reader.state === 'connecting' || reader.remaining > 0 || reader.matched > 0) return emptyState('', 'Nothing found so far.');
+  if (reader.live && reader.hasOlder) return emptyState('Nothing among the newest records', 'Earlier records were not read.');
+  if (reader.omissions.length > 0) return emptyState('Nothing found', 'The note above says why a record may have been missed.');
   if (!reader.filtered && !reader.hasOlder && !param('partition')) return firstRecordAdvice(topic);
   return emptyState(
     'No matching records',
@@ -216,42 +182,33 @@ function Reading({ topic, selection }) {
   const [reader] = useState(() => new RecordReader(selection));
   const [paused, setPaused] = useState(false);
   const [round, setRound] = useState(0);
-  const [, setDrawn] = useState('');
-  useTask(
-    async (signal) => {
-      const redrawIfChanged = () => {
-        reader.flush();
-        setDrawn([reader.state, reader.scanned, reader.skipped, reader.unavailable, reader.error].join());
-      };
-      const timer = setInterval(redrawIfChanged, REDRAW_MS);
-      if (!paused) await reader.run(signal);
-      clearInterval(timer);
-      redrawIfChanged();
-    },
-    [paused, round],
-  );
+  useReading(reader, paused, round);
   const readOn = () => {
     reader.clear();
     setRound(round + 1);
   };
-  const { live, scanned, remaining, unavailable } = reader;
+  const { live, omissions } = reader;
   const [halt, proceed] = live ? ['Pause', 'Resume'] : ['Stop', 'Continue'];
   return div(
     { class: 'card reading' },
     header(
       inRow(
         stateBadge(reader, paused),
-        counts(reader),
-        remaining > 0 && progress({ value: scanned, max: scanned + remaining, 'aria-label': 'Progress' }),
-        live && reader.filtered && reader.hasOlder && a({ href: hrefWith({ from: 'start' }) }, 'Search older records too'),
+        readingProgress(reader),
+        live &&
+          reader.hasOlder &&
+          a({ href: hrefWith({ from: 'start' }) }, reader.filtered ? 'Search older records too' : 'Show older records'),
       ),
-      reader.active && actionButton(paused ? proceed : halt, () => setPaused(!paused), 'small'),
-      reader.state === 'full' && actionButton(`Next ${formatCount(ROWS_MAX)}`, readOn, 'small'),
+      div(
+        { class: 'row end' },
+        reader.active && actionButton(paused ? proceed : halt, () => setPaused(!paused), 'small'),
+        reader.state === 'full' && actionButton(`Next ${formatCount(ROWS_MAX)}`, readOn, 'small'),
+        actionButton('Export', () => openDialog(`Export from ${topic.topic}`, h(ExportDialog, { selection })), 'small'),
+      ),
     ),
     reader.error && !disconnected.get() && errorNotice(reader.error),
-    unavailable.length > 0 &&
-      notice('warn', `${plural(unavailable.length, 'partition')} cannot be read now: ${unavailable.slice(0, 20).join(', ')}`),
-    reader.rows.length > 0 ? h(RecordList, { reader }) : withoutRows(reader, topic),
+    omissions.length > 0 && notice('warn', omissions.join(' ')),
+    reader.rows.length > 0 ? h(RecordList, { reader, columns: selection.columns }) : withoutRows(reader, topic),
   );
 }
 
@@ -265,7 +222,7 @@ export function RecordsTab({ topic }) {
       { class: 'records' },
       selection instanceof Error
         ? div({ class: 'card reading' }, errorNotice(selection))
-        : h(Reading, { key: JSON.stringify(selection), topic, selection }),
+        : h(Reading, { key: JSON.stringify([selection, topic.partitions]), topic, selection }),
       param('record') && h(RecordDetail, { topic, id: param('record') }),
     ),
   ];

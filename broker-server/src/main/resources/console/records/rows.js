@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Rows of the record list. A row keeps only the first bytes of its record; the details are fetched on demand.
 
-import { base64Size, binaryToBytes, fromBase64, lenientText, readableText, revealInvisible, toBase64, toHex } from '../lib/bytes.js';
-import { decode, schemaId, withoutPrefix } from '../lib/decode.js';
+import { base64Size, binaryToBytes, fromBase64, readableText, revealInvisible, toBase64, toHex } from '../lib/bytes.js';
+import { decode, schemaId } from '../lib/decode.js';
 import { mark, span } from '../lib/dom.js';
 import { num } from '../lib/format.js';
-import { hasField } from '../lib/json.js';
+import { unescaped } from '../lib/json.js';
+import { columnTexts } from './fields.js';
 
 const PREVIEW_BYTES = 180;
 
@@ -27,23 +28,25 @@ export const offsetIn = (batch, index) => num(batch.firstOffset) + num(batch.off
 export const rowId = (row) => `${row.partition}/${row.offset}`;
 
 /**
- * Matches the text literally, in any case.
- * @param {string} text
+ * @param {Match} match
+ * @param {FieldPath[]} columns
+ * @returns {Row}
  */
-const literalPattern = (text) => new RegExp(`(${text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')})`, 'i');
+export const rowOf = ({ record, ...place }, columns) => ({
+  ...place,
+  timestampMs: record.timestampMs,
+  key: previewOf(record.key),
+  value: previewOf(record.value),
+  fields: columnTexts(record.value, columns).map((text) => previewOf(text && toBase64(text.slice(0, PREVIEW_BYTES + 1)))),
+});
 
 /**
+ * Matches the text literally, in any case. The space after a name of JSON is free, because an open record shows one.
  * @param {string} text
- * @returns {(record: Api.Record) => boolean} whether key, value or a header contains the text
  */
-export function searchFor(text) {
-  if (!text) return () => true;
-  const pattern = literalPattern(text);
-  // ASCII can be found in UTF-8 without decoding it.
-  const ascii = /^[ -~]*$/.test(text);
-  const contains = (base64 = '') => pattern.test(ascii ? atob(base64) : lenientText(fromBase64(base64)));
-  return ({ key, value, headers = [] }) =>
-    contains(key) || contains(value) || headers.some((each) => pattern.test(each.key ?? '') || contains(each.value));
+export function searchPattern(text) {
+  const literal = text.normalize().replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  return new RegExp(`(${literal.replace(/": ?/g, '"\\s*:\\s*')})`, 'i');
 }
 
 /**
@@ -54,18 +57,6 @@ export function searchFor(text) {
 export function decoded(base64, format) {
   const json = base64 && format && decode(fromBase64(base64), format);
   return json ? toBase64(json) : base64;
-}
-
-/**
- * @param {string} condition such as customer.country = ES
- * @returns {(record: Api.Record) => boolean}
- */
-export function fieldFilter(condition) {
-  if (!condition) return () => true;
-  const [, path, value] = /^\s*([^=]*[^=\s])\s*==?(.*)$/s.exec(condition) ?? [];
-  if (!path) throw new Error('Write a field and its value, such as status = paid or customer.country = ES.');
-  const wanted = value.trim().replace(/^(["'])(.*)\1$/s, '$2');
-  return (record) => hasField(lenientText(withoutPrefix(fromBase64(record.value ?? ''))), path.split('.'), wanted);
 }
 
 /** @param {string | undefined} error of a schema */
@@ -93,6 +84,9 @@ export function drawPreview(preview, search = '') {
 function drawBytes(bytes, cut, search) {
   const text = readableText(bytes, cut);
   if (text === undefined) return [span({ class: 'tag' }, 'binary'), ' ', toHex(bytes), cut && '…'];
-  const line = revealInvisible(text).replaceAll('\n', '↵');
-  return [search ? line.split(literalPattern(search)).map((part, i) => (i % 2 ? mark(part) : part)) : line, cut && '…'];
+  // A search shows the letters that it has compared, not their escapes.
+  const line = revealInvisible(
+    search && !searchPattern(search).test(text) && searchPattern(search).test(unescaped(text)) ? unescaped(text) : text,
+  ).replaceAll('\n', '↵');
+  return [search ? line.split(searchPattern(search)).map((part, i) => (i % 2 ? mark(part) : part)) : line, cut && '…'];
 }

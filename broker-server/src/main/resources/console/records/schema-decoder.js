@@ -63,7 +63,7 @@ async function decodeSome(topic, all, signal) {
   if (end === 0) return [{ value: { error: 'the record is too large for the console; use “almadia consume --decode”' } }];
   const records = end < 0 ? all : all.slice(0, end);
   try {
-    return (await call('SchemaService/Decode', { topic, records }, signal)).records ?? [{}];
+    return (await call('SchemaService/Decode', { topic, records, includeDefaults: true }, signal)).records ?? [{}];
   } catch (thrown) {
     if (thrown instanceof ApiError && thrown.permanent) return records.map(() => ({ value: { error: thrown.message } }));
     throw thrown;

@@ -2,7 +2,7 @@
 // Is the cluster healthy, what is slow, and what has just happened?
 
 import { a, div, footer } from '../lib/dom.js';
-import { formatBytes, formatCount, formatDuration, formatRate, num, plural } from '../lib/format.js';
+import { formatBound, formatBytes, formatCount, formatDuration, formatRate, num, plural } from '../lib/format.js';
 import { useHistory } from '../lib/history.js';
 import { may } from '../lib/login.js';
 import { POLL_MS, SLOW_POLL_MS, useCall } from '../lib/query.js';
@@ -37,7 +37,7 @@ function BusiestTopics() {
       const used = rows.filter((row) => row.records || row.traffic?.recordsInPerSecond);
       return dataTable(used.length > 0 ? used : rows, [
         ['Topic', (row) => inRow(linkTo('topics', row.topic), num(row.traffic?.recordsInPerSecond) > 0 && badge('live', 'good'))],
-        ['Records', (row) => formatCount(row.records), 'number'],
+        ['Records', (row) => formatBound(row.records), 'number'],
         ['In', (row) => formatRate(row.traffic?.recordsInPerSecond), 'number'],
       ]);
     }),

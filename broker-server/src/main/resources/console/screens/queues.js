@@ -10,7 +10,7 @@ import { useQuery } from '../lib/query.js';
 import { hrefOf, param } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
 import { orderButton } from '../orders/order.js';
-import { pauseQueues, redriveOffsets } from '../orders/queue-orders.js';
+import { createQueue, pauseQueues, redriveOffsets } from '../orders/queue-orders.js';
 import { DeadLettersTab, noDeadLetterTopic } from '../queues/dead-letters-tab.js';
 import { JobsTab } from '../queues/jobs-tab.js';
 import { deadLetterCount, queueHref, queueTable, useQueues } from '../queues/queue-list.js';
@@ -27,7 +27,7 @@ import { missingRole } from './account.js';
 export function QueuesScreen() {
   const query = useQueues({ pageToken: param('page'), pageSize: PAGE_SIZE });
   return [
-    pageHead({ title: 'Queue groups' }),
+    pageHead({ title: 'Queue groups' }, orderButton('Create queue', createQueue, 'primary')),
     panel(
       whenLoaded(query, ({ queues }) =>
         queues.length > 0

@@ -4,7 +4,7 @@
 import { call } from '../lib/api.js';
 import { revealInvisible } from '../lib/bytes.js';
 import { a, code, div, h2, nav, small } from '../lib/dom.js';
-import { enumWords, formatBytes, formatCount, formatDuration, formatRate, plural } from '../lib/format.js';
+import { enumWords, formatBound, formatBytes, formatCount, formatDuration, formatRate, plural, upToRecords } from '../lib/format.js';
 import { addSample, trafficSample, useHistory } from '../lib/history.js';
 import { may } from '../lib/login.js';
 import { useCall, useQuery } from '../lib/query.js';
@@ -66,10 +66,15 @@ function topicTable(page) {
   return dataTable(
     topicRows(page),
     [
-      ['Topic', (row) => inRow(linkTo('topics', row.topic), mirrorBadge(row), topicBadge(row)), undefined, 'name'],
+      [
+        'Topic',
+        (row) => inRow(linkTo('topics', row.topic), isCompacted(row.config) && badge('compacted'), mirrorBadge(row), topicBadge(row)),
+        undefined,
+        'name',
+      ],
       ['Partitions', (row) => formatCount(row.partitions), 'number', 'partitions'],
       ['Replicas', (row) => row.replicationFactor, 'number', 'replication_factor'],
-      ['Records', (row) => formatCount(row.records), 'number', 'records'],
+      ['Records', (row) => formatBound(row.records), 'number', 'records'],
       ['Size', topicSize, 'number', 'bytes'],
       ['In', (row) => formatRate(row.traffic?.recordsInPerSecond), 'number', 'records_in'],
       ['Out', (row) => formatRate(row.traffic?.recordsOutPerSecond), 'number', 'records_out'],
@@ -78,7 +83,7 @@ function topicTable(page) {
       plural(page.totalTopics, 'topic'),
       formatCount(page.totalPartitions),
       '',
-      formatCount(total.records),
+      formatBound(total.records),
       topicSize(total),
       formatRate(total.traffic?.recordsInPerSecond),
       formatRate(total.traffic?.recordsOutPerSecond),
@@ -133,6 +138,8 @@ export function TopicsScreen() {
   return [
     pageHead({ title: 'Topics' }, filterField('Filter topics'), orderButton('Create topic', createTopic, 'primary')),
     panel(whenLoaded(query, topicTable), pager(query.data?.nextPageToken)),
+    query.data?.topics &&
+      small('≤ marks a count of offsets. It is exact unless compaction, a mirror, a restore or Kafka’s transactions left gaps.'),
     // Only a cluster with mirrors has this check, so the others get no call.
     may('CLUSTER_DESCRIBE') && clusterHealth.get().data?.checks?.some(({ name }) => name === 'mirrors') && h(Mirrors, {}),
   ];
@@ -265,7 +272,7 @@ const topicSummary = (topic, stats) =>
     `kept ${settingText(RETENTION_TIME, topic.config)}`,
     ...(isCompacted(topic.config) ? ['compacted'] : []),
     ...(isMirrored(topic.config) ? [`read-only, mirror ${topic.config?.mirroredFrom?.mirror}`] : []),
-    ...(stats ? [plural(stats.records, 'record'), topicSize(stats), `${formatRate(stats.traffic?.recordsInPerSecond)} in`] : []),
+    ...(stats ? [upToRecords(stats.records), topicSize(stats), `${formatRate(stats.traffic?.recordsInPerSecond)} in`] : []),
   ].join(' · ');
 
 /** @param {{name: string, tab?: string}} props */

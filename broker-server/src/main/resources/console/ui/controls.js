@@ -139,3 +139,14 @@ export function commandBox(line) {
     h(CopyButton, { text: () => line }),
   );
 }
+
+/**
+ * @param {BlobPart[]} parts
+ * @param {string} name
+ */
+export async function download(parts, name) {
+  const href = URL.createObjectURL(new Blob(parts, { type: 'application/octet-stream' }));
+  Object.assign(document.createElement('a'), { href, download: name }).click();
+  await delay(10_000);
+  URL.revokeObjectURL(href);
+}

@@ -33,12 +33,17 @@ export async function showToast(content) {
   if (toast.get() === shown) toast.set(undefined);
 }
 
+/** @param {Element | null} parent */
+export function focusFirstField(parent) {
+  /** @type {HTMLElement | null | undefined} */ (parent?.querySelector('input, select, textarea'))?.focus();
+}
+
 /** @param {{shown: DialogProps}} props */
 function Dialog({ shown }) {
   const ref = useRef(/** @type {HTMLDialogElement | null} */ (null));
   useLayoutEffect(() => {
     ref.current?.showModal();
-    /** @type {HTMLElement | null | undefined} */ (ref.current?.querySelector('input, select, textarea'))?.focus();
+    focusFirstField(ref.current);
   }, []);
   return dialog(
     { ref, 'aria-label': shown.title, onClose: () => dialogs.set(dialogs.get().filter((each) => each !== shown)) },

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// The language of the filter "Field". Whatever could mean something else is refused, because "0 matches" would be believed.
+
+import { PATH, parsePath, QUOTED, unquoted } from './fields.js';
+
+/** @typedef {{path: FieldPath, holds: (values: string[]) => boolean}} Condition */
+
+const CONDITION = new RegExp(String.raw`(${PATH})\s*([=!<>]=|[=<>~])\s*(${QUOTED}|.+?)(?:\s+(and|or)\s+|$)`, 'giuy');
+const WHOLLY_QUOTED = new RegExp(`^(?:${QUOTED})$`);
+const NEEDS_QUOTES = /[=!<>~&|*,;"()[\]{}]|^'|^(and|or|not)\s|\s(and|or)$/i;
+const NUMBER = /^(-?(?:0|[1-9]\d*))(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
+const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:[\d:.]+)(Z|[+-]\d\d:?\d\d)?)?$/;
+/** @type {Record<string, number[]>} the signs of a comparison that each operator accepts */
+const SIGNS = { '<': [-1], '<=': [-1, 0], '>': [1], '>=': [0, 1] };
+
+/** @param {string} problem */
+const refusal = (problem) =>
+  new Error(
+    `${problem} Write a field and its value, such as status = paid or customer.country != ES. ` +
+      'The operators are =, !=, <, <=, >, >= and ~ (contains). Join conditions with “and” or “or”.',
+  );
+
+/**
+ * The exact sign of the difference, also beyond 53 bits; NaN unless both are numbers.
+ * @param {string[]} texts
+ */
+function compareNumbers(...texts) {
+  const [x, y] = texts.map((text) => {
+    const [, whole, fraction = '', exponent = 0] = NUMBER.exec(text) ?? [];
+    return whole && { digits: BigInt(whole + fraction), power: Number(exponent) - fraction.length };
+  });
+  if (!x || !y) return Number.NaN;
+  const least = Math.min(x.power, y.power);
+  return Math.sign(Number(x.digits * 10n ** BigInt(x.power - least) - y.digits * 10n ** BigInt(y.power - least)));
+}
+
+/**
+ * A time without a zone is in UTC. A number counts milliseconds since 1970.
+ * @param {string} text
+ */
+function timeMs(text) {
+  const [, day, time = '00:00', zone = 'Z'] = TIME.exec(text) ?? [];
+  return day ? Date.parse(`${day}T${time}${zone}`) : Number(NUMBER.exec(text)?.[0]);
+}
+
+/**
+ * @param {string} operator
+ * @param {string} written the value, with any quotes
+ * @returns {(text: string) => boolean} for != it tests equality
+ */
+function comparison(operator, written) {
+  if (!WHOLLY_QUOTED.test(written) && NEEDS_QUOTES.test(written))
+    throw refusal(`“${written}” is not understood. If it is the exact text, put it in quotes.`);
+  const wanted = unquoted(written).normalize();
+  if (operator === '~') return (text) => text.toLowerCase().includes(wanted.toLowerCase());
+  const signs = SIGNS[operator];
+  const literal = /^(true|false|null)$/i.test(written) && written.toLowerCase();
+  if (!signs) return (text) => text === wanted || text === literal || compareNumbers(text, written) === 0;
+  if (NUMBER.test(wanted)) return (text) => signs.includes(compareNumbers(text, wanted));
+  if (Number.isNaN(timeMs(wanted))) throw refusal(`${operator} needs a number, or a time such as 2026-01-31T12:30:00Z.`);
+  return (text) => signs.includes(Math.sign(timeMs(text) - timeMs(wanted)));
+}
+
+/**
+ * @param {string} text such as status = paid and total > 100
+ * @returns {Condition[][]} a value matches if all conditions of one list hold
+ */
+export function parseConditions(text) {
+  /** @type {Condition[][]} */
+  const alternatives = [[]];
+  let rest = text.trim();
+  for (const [all, path, operator, written, joiner] of text.trim().matchAll(CONDITION)) {
+    const fits = comparison(operator, written);
+    /** @param {string[]} values */
+    const holds = (values) => values.some((json) => fits(unquoted(json).normalize())) !== (operator === '!=');
+    alternatives.at(-1)?.push({ path: parsePath(path), holds });
+    if (joiner?.toLowerCase() === 'or') alternatives.push([]);
+    rest = rest.slice(all.length);
+  }
+  if (rest) throw refusal(`“${rest}” is not understood. Names with spaces or signs need quotes.`);
+  return alternatives;
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// Exports the matches. It reads them again, because the list keeps only some rows, and only their first bytes.
+
+import { div, p } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
+import { actionButton, download, segmented } from '../ui/controls.js';
+import { inRow, notice, stack } from '../ui/layout.js';
+import { errorNotice } from '../ui/problems.js';
+import { useState } from '../vendor/hooks.js';
+import { h } from '../vendor/preact.js';
+import { ExportFile } from './export-file.js';
+import { RecordReader } from './reader.js';
+import { readingProgress, useReading } from './reading-state.js';
+
+/** @param {{selection: RecordSelection, format: string}} props */
+function Export({ selection, format }) {
+  const [file] = useState(() => new ExportFile(format, selection.columns));
+  const [reader] = useState(() => new RecordReader({ ...selection, start: selection.start ?? { earliest: {} } }, file));
+  useReading(reader);
+  const { state, matched, omissions, error } = reader;
+  const isWhole = state === 'done' && reader.removed === 0;
+  const save = () => download(file.lines, `${selection.topic}${isWhole ? '' : '-partial'}.${format}`);
+  return [
+    inRow(readingProgress(reader)),
+    error && errorNotice(error),
+    state === 'full' &&
+      notice('warn', 'The file is full at about 100 MB, and lacks the other matches. Narrow the filters, or use “almadia consume”.'),
+    omissions.length > 0 ? notice('warn', omissions.join(' ')) : isWhole && notice('good', 'The file has all matches.'),
+    div(
+      { class: 'row end' },
+      isWhole
+        ? actionButton(`Download ${plural(matched, 'record')}`, save, 'primary')
+        : matched > 0 && actionButton('Download a partial file', save),
+    ),
+  ];
+}
+
+/** @param {{selection: RecordSelection}} props */
+export function ExportDialog({ selection }) {
+  const [format, setFormat] = useState('csv');
+  return stack(
+    p(`The export reads from ${selection.start ? 'the chosen start' : 'the beginning'} to the current end, with the filters of the list.`),
+    segmented('Format', { csv: 'CSV', jsonl: 'JSON lines' }, format, setFormat),
+    h(Export, { key: format, selection, format }),
+  );
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+// Steps of the tour in which the console must find records that exist: filters, columns, exports, encoded keys and gaps.
+
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const { base64, call, createTopic, getTopic, produce } = require('./broker');
+
+/** @typedef {import('./user').Step} Step */
+
+const EVENT = String.raw`{"type":"paid","data":{"id":9007199254740993,"name":"M\u00fcller"},"@note":"=1+1"}`;
+const BILL = `syntax = "proto3"; package shop; import "google/protobuf/timestamp.proto";
+  message Bill { int64 bill_id = 1; bool paid = 2; repeated Line lines = 3; map<string, int32> tags = 4; Bill next = 5;
+    oneof by { Kind kind = 6; string card = 7; } google.protobuf.Timestamp at = 8; message Line { string sku = 1; } enum Kind { CASH = 0; } }`;
+
+/**
+ * @param {string} subject
+ * @param {string | object} text
+ */
+const register = (subject, text, type = 'AVRO') =>
+  call('SchemaService/RegisterSchema', {
+    subject,
+    schema: { type: `SCHEMA_TYPE_${type}`, text: typeof text === 'string' ? text : JSON.stringify(text) },
+  });
+
+/**
+ * @param {import('./user').User} user
+ * @param {string} button
+ */
+async function downloaded(user, button) {
+  const [download] = await Promise.all([user.page.waitForEvent('download'), user.click(button, user.dialog)]);
+  return { name: download.suggestedFilename(), text: fs.readFileSync(await download.path(), 'utf8') };
+}
+
+/** @type {Step} */
+async function filtersSayWhatTheyCouldNotRead(user) {
+  await createTopic('events');
+  await produce('events', [
+    { key: base64('-k'), value: base64(EVENT), timestampMs: 86_400_000 },
+    { value: base64('{"type":"new"}') },
+    { value: '/wA=' },
+  ]);
+  const outcomes = {
+    'search=Müller': ['1 match in 3 records', 'only the bytes of 1 binary record'],
+    'field=tipe = new': ['0 matches', 'No value so far has the field tipe'],
+    'field=type <> new': ['The operators are'],
+    'field=type != new': ['1 match in 3 records', '1 value that is not JSON'],
+  };
+  for (const [query, texts] of Object.entries(outcomes)) {
+    await user.open(`topics/events?${query}`);
+    for (const text of texts) await user.sees(text);
+  }
+}
+
+/** @type {Step} */
+async function showsAndExportsChosenColumns(user) {
+  await user.fill({ Columns: 'data.id, data.name, @note', 'Time shown': 'Timestamp' });
+  await user.sees(/^Müller$/, user.records);
+  assert.deepEqual(await user.records.locator('.time, .split > *').allInnerTexts(), [
+    '1970-01-02 01:00:00',
+    '9007199254740993',
+    'Müller',
+    '=1+1',
+  ]);
+  await user.click('Export');
+  await user.sees('1 value that is not JSON', user.dialog);
+  await user.inspect('export');
+  const [head, line] = (await downloaded(user, 'Download 1 record')).text.split('\r\n');
+  assert.equal(head, `\ufeff"partition","offset","appended","timestamp","key","data.id","data.name","'@note","value","headers"`);
+  assert.ok(line.endsWith(`"1970-01-02T00:00:00.000Z","'-k","'9007199254740993","Müller","'=1+1","${EVENT.replaceAll('"', '""')}",`), line);
+  await user.click('JSON lines');
+  const { text } = await downloaded(user, 'Download 1 record');
+  assert.equal(JSON.parse(text).key, '-k');
+  assert.ok(text.includes(EVENT), text);
+  await user.dismiss();
+}
+
+/** @type {Step} */
+async function givesAnOpenRecordTheWholeHeight(user) {
+  await user.records.click();
+  assert.ok((await user.detail.locator('pre').evaluate((box) => box.clientHeight / innerHeight)) > 0.55);
+}
+
+/** @type {Step} */
+async function exportsMoreThanTheListHoldsOrSaysWhatIsMissing(user) {
+  await produce('events', Array(10_000).fill({ value: base64('x') }));
+  await user.open('topics/events');
+  await user.sees('Show older records');
+  await user.click('Export');
+  const whole = await downloaded(user, 'Download 10,003 records');
+  assert.deepEqual([whole.name, whole.text.trim().split('\r\n').length], ['events.csv', 10_004]);
+  const offsets = [{ highWatermark: '3' }, { partition: 1, failure: { reason: 'NO_LEADER' } }];
+  await user.page.route(/ResolveOffsets/, (route) => route.fulfill({ json: { offsets } }));
+  await user.click('JSON lines');
+  await user.sees('1 partition cannot be read now: 1', user.dialog);
+  assert.equal((await downloaded(user, 'Download a partial file')).name, 'events-partial.jsonl');
+  await user.dismiss();
+  await user.page.unroute(/ResolveOffsets/);
+}
+
+/** @type {Step} */
+async function createsACompactedTopicThatKeepsItsKeys(user) {
+  await user.open('topics');
+  await user.click('Create topic');
+  await user.order({ Name: 'bills', Partitions: '2', compaction: 'on' }, 'The newest record of each key is kept forever');
+  const { config } = await getTopic('bills');
+  assert.deepEqual([config.compaction, config.retentionTimeMs], ['COMPACTION_ON', '-1']);
+}
+
+/** @type {Step} */
+async function producesSamplesAndFindsDefaultsAndEncodedKeys(user) {
+  const key = { type: 'record', name: 'Key', fields: [{ name: 'id', type: 'long' }] };
+  await register('bills-key', key);
+  await register('bills-value', BILL, 'PROTOBUF');
+  const { data } = await call('SchemaService/Encode', { topic: 'bills', isKey: true, json: ['{"id":0}'] });
+  const { partition: hashed = 0 } = await call('ConsumerService/GetLatest', { topic: 'bills', key: data[0] });
+  await user.click('Produce');
+  await user.order({ Partition: String(1 - hashed) }, `to bills/${1 - hashed}`);
+  await register('bills-key', { ...key, fields: [...key.fields, { name: 'shop', type: 'int', default: 0 }] });
+  await user.open('topics/bills?field=paid = false and bill_id = 0 and lines.sku = text&key={"id":0&latest={"id":0}');
+  await user.sees('1 match in 1 record');
+  await user.sees(`Record ${1 - hashed}/0`);
+  await user.open('topics/bills?latest=7');
+  await user.sees('The key does not fit its schema');
+}
+
+/** @type {Step} */
+async function offersSamplesThatTheirSchemasAccept(user) {
+  const types = [
+    ['null', 'Tree'],
+    { type: 'array', items: 'Tree' },
+    { type: 'map', values: 'double' },
+    { type: 'enum', name: 'Kind', symbols: ['A'] },
+    'Kind',
+    { type: 'fixed', name: 'Hash', size: 2 },
+    { type: 'long', logicalType: 'timestamp-millis' },
+    { type: 'bytes', logicalType: 'decimal', precision: 4, scale: 2 },
+  ];
+  await register('events-value', { type: 'record', name: 'Tree', fields: types.map((type, at) => ({ name: `f${at}`, type })) });
+  const properties = { id: { $ref: '#/definitions/id' }, parent: { $ref: '#' }, kind: { enum: ['a'] } };
+  await register(
+    'events-key',
+    { type: 'object', properties, required: ['id', 'kind'], definitions: { id: { type: 'integer', minimum: 1 } } },
+    'JSON',
+  );
+  await user.open('topics/events');
+  await user.sees('Show older records');
+  await user.click('Produce');
+  await user.plan({}, 'The value is encoded with events-value');
+  await user.sees('The key is encoded with events-key');
+  await user.plan({ 'Value format': 'Text' }, 'The values of this topic have a schema');
+  await user.dismiss();
+}
+
+/** @type {Step} */
+async function findsTheNewestRecordsBehindAGap(user) {
+  await createTopic('stock', { config: { compaction: 'COMPACTION_ON', compactionMinAgeMs: 0 } });
+  await produce(
+    'stock',
+    Array.from({ length: 4000 }, (_, at) => ({ key: base64(`k${Math.min(at, 2000)}`), value: '' })),
+  );
+  await call('TopicService/CompactPartition', { topic: 'stock' });
+  await user.open('topics/stock');
+  await user.sees('up to 4,000 records');
+  await user.sees(/^[3-9]\d\d records read/);
+  await user.sees('k1999', user.records.nth(1));
+  await user.sees('Show older records');
+  await user.open('topics');
+  for (const text of ['compacted', '≤ 4,000']) await user.sees(text, user.row('stock'));
+}
+
+module.exports = [
+  filtersSayWhatTheyCouldNotRead,
+  showsAndExportsChosenColumns,
+  givesAnOpenRecordTheWholeHeight,
+  exportsMoreThanTheListHoldsOrSaysWhatIsMissing,
+  createsACompactedTopicThatKeepsItsKeys,
+  producesSamplesAndFindsDefaultsAndEncodedKeys,
+  offersSamplesThatTheirSchemasAccept,
+  findsTheNewestRecordsBehindAGap,
+];
