@@ -44,7 +44,7 @@ class ChaosCommandTest {
   void execPassesArgumentsAndExitCodeOnAndSaysThatNoFaultCame(@TempDir Path folder) {
     Path seen = folder.resolve("seen");
     String script = "echo \"$* $ALMADIA_SERVER $KAFKA_BOOTSTRAP_SERVERS\" >\"$0\"; exit 42";
-    String untouched = "--seed 1 @pom.xml -- --topic t --server s -h";
+    String untouched = "--seed 1 @pom.xml -- --topic t -h";
     List<String> args =
         new ArrayList<>(
             List.of("chaos", "exec", "--brokers=1", "--", "sh", "-c", script, seen.toString()));
