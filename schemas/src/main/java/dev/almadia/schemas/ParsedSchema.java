@@ -70,6 +70,9 @@ public interface ParsedSchema {
   /** Turns one JSON document into a payload that {@link #check} accepts. */
   ByteString encode(String json, List<Integer> message) throws MismatchException;
 
+  /** The names of the top-level fields. */
+  List<String> fieldNames(List<Integer> message) throws MismatchException;
+
   /**
    * What {@link #encode} takes for a top-level field.
    *

@@ -10,6 +10,7 @@ import dev.almadia.schemas.FieldType.Form;
 import java.io.IOException;
 import java.io.StringReader;
 import java.math.BigDecimal;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -44,6 +45,16 @@ public record CsvCells(
 
   String value(String cell) {
     return valueSchema == null ? cell : document(cell, valueSchema.typeOf(null));
+  }
+
+  /** The field of a column. If the schema refuses the column's name, its case does not count. */
+  String fieldOf(String column) {
+    if (valueSchema == null || !valueSchema.typeOf(column).forms().isEmpty()) {
+      return column;
+    }
+    List<String> fields = valueSchema.fieldNames();
+    int found = CsvLayout.indexOf(fields, column);
+    return found < 0 ? column : fields.get(found);
   }
 
   /** Whether the value's schema names this column. */
@@ -139,10 +150,11 @@ public record CsvCells(
       return digits.toPlainString();
     }
     if (isFloating(type)) {
+      // Zeros count as digits only before the point.
+      BigDecimal written = digits.setScale(Math.max(digits.scale(), Math.min(0, number.scale())));
       boolean isDouble = type.takes(Form.DOUBLE);
       double stored = isDouble ? Double.parseDouble(text) : Float.parseFloat(text);
-      if (Double.isInfinite(stored)
-          || !isSame(stored, number.scale() == 0 ? number : digits, isDouble)) {
+      if (Double.isInfinite(stored) || !isSame(stored, written, isDouble)) {
         throw new IllegalArgumentException(
             "would become "
                 + shown(stored, isDouble)

@@ -71,7 +71,8 @@ public final class CsvRecords implements RecordInput {
   }
 
   /** Holds the state after the header was found. */
-  private record Rows(CsvLayout table, Iterator<CsvRecord> iterator, int key, int value) {}
+  private record Rows(
+      CsvLayout table, List<String> fields, Iterator<CsvRecord> iterator, int key, int value) {}
 
   @Override
   public @Nullable Item next() throws IOException {
@@ -119,16 +120,18 @@ public final class CsvRecords implements RecordInput {
     }
     int key = keyName == null ? -1 : CsvLayout.indexOf(table.names(), keyName);
     int value = valueName == null ? -1 : CsvLayout.indexOf(table.names(), valueName);
+    List<String> fields = table.names();
     if (value < 0) {
-      checkDistinct(table);
+      fields = fields.stream().map(types::fieldOf).toList();
+      checkDistinct(table, fields);
     }
     notes.accept(table.shown());
-    return new Rows(table, table.open(text).iterator(), key, value);
+    return new Rows(table, fields, table.open(text).iterator(), key, value);
   }
 
-  private static void checkDistinct(CsvLayout table) throws BadInputException {
+  private static void checkDistinct(CsvLayout table, List<String> fields) throws BadInputException {
     Set<String> seen = new HashSet<>();
-    for (String name : table.names()) {
+    for (String name : fields) {
       if (!name.isEmpty() && !seen.add(name)) {
         throw new BadInputException(
             table.headerLineNumber(),
@@ -195,7 +198,7 @@ public final class CsvRecords implements RecordInput {
 
   private void put(Rows known, int column, String cell, Record.Builder record, JsonWriter fields)
       throws IOException {
-    String title = known.table().names().get(column);
+    String title = known.fields().get(column);
     // The row numbers of a data frame have no name.
     String name = title.isEmpty() ? "column1" : title;
     if (column == known.key()) {

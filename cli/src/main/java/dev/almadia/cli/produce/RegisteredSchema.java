@@ -17,6 +17,7 @@ import dev.almadia.v1.Schema;
 import dev.almadia.v1.SchemaReference;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -39,13 +40,23 @@ final class RegisteredSchema implements InputSchema {
 
   @Override
   public FieldType typeOf(@Nullable String field) {
-    return types.computeIfAbsent(field, this::find);
+    return types.computeIfAbsent(
+        field, name -> ask((schema, message) -> schema.typeOf(name, message)));
   }
 
-  private FieldType find(@Nullable String field) {
+  @Override
+  public List<String> fieldNames() {
+    return ask(ParsedSchema::fieldNames);
+  }
+
+  private interface Query<T> {
+    T of(ParsedSchema schema, List<Integer> message) throws MismatchException;
+  }
+
+  private <T> T ask(Query<T> query) {
     try {
       ParsedSchema schema = fetch(GetSchemaRequest.newBuilder().setId(id).build());
-      return schema.typeOf(field, schema.messageIndexes(messageName));
+      return query.of(schema, schema.messageIndexes(messageName));
     } catch (InvalidSchemaException | MismatchException e) {
       throw new CliException(
           ExitCode.FAILED,

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.codec.text.RecordInput;
+import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.ParsedSchema;
 import dev.almadia.schemas.Schemas;
 import dev.almadia.schemas.Strictness;
@@ -43,7 +44,17 @@ class SchemaInputTest {
   }
 
   private static InputSchema types(ParsedSchema schema) {
-    return field -> assertDoesNotThrow(() -> schema.typeOf(field, List.of()));
+    return new InputSchema() {
+      @Override
+      public FieldType typeOf(String field) {
+        return assertDoesNotThrow(() -> schema.typeOf(field, List.of()));
+      }
+
+      @Override
+      public List<String> fieldNames() {
+        return assertDoesNotThrow(() -> schema.fieldNames(List.of()));
+      }
+    };
   }
 
   /** What a reader gets for a cell. */
@@ -80,7 +91,7 @@ class SchemaInputTest {
     for (ParsedSchema schema :
         List.of(avro("'long'"), proto("int64"), json("{'type':'integer'}"))) {
       assertThat(stored(schema, " +09007199254740993")).matches("\\{'v':'?9007199254740993'?}");
-      for (String cell : List.of("1.5", "1.000", "1,000", "1,\"w\":2")) {
+      for (String cell : List.of("1.5", "1.000", "1,000", "1.234,5", "1,\"w\":2")) {
         assertThatThrownBy(() -> stored(schema, cell)).hasMessageContaining("not a whole number");
       }
     }
@@ -99,7 +110,7 @@ class SchemaInputTest {
     assertThat(stored(avro("'double'"), "0.10000000000000001")).isEqualTo("{'v':0.1}");
     assertThatThrownBy(() -> stored(proto("float"), "16777217"))
         .hasMessageContaining("would become");
-    for (String cell : List.of("9007199254740993", "1e-400", "1e400")) {
+    for (String cell : List.of("9007199254740993", "900719925474099301.0", "1e-400", "1e400")) {
       assertThatThrownBy(() -> stored(avro("'double'"), cell)).hasMessageContaining("would become");
     }
   }
@@ -163,5 +174,17 @@ class SchemaInputTest {
       assertThatThrownBy(() -> documents(avro("'int'"), text))
           .hasMessageContaining("ends within an array");
     }
+  }
+
+  @Test
+  void aColumnMayHaveAnotherCaseThanItsField() throws Exception {
+    ParsedSchema closed =
+        schema(SchemaType.SCHEMA_TYPE_JSON, "{'properties':{'v':{}},'additionalProperties':false}");
+    for (ParsedSchema schema : List.of(avro("'int'"), proto("int32"), closed)) {
+      assertThat(new CsvCells(null, types(schema), false).fieldOf("V")).isEqualTo("v");
+    }
+    assertThat(new CsvCells(null, types(json("{}")), false).fieldOf("V"))
+        .as("an open object")
+        .isEqualTo("V");
   }
 }

@@ -137,6 +137,11 @@ public final class AvroSchema implements ParsedSchema {
   }
 
   @Override
+  public List<String> fieldNames(List<Integer> message) {
+    return FieldTypes.names(root);
+  }
+
+  @Override
   public FieldType typeOf(@Nullable String field, List<Integer> message) {
     return FieldTypes.of(root, field);
   }

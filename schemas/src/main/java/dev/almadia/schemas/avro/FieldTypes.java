@@ -18,7 +18,7 @@ final class FieldTypes {
     }
     Set<Form> forms = EnumSet.noneOf(Form.class);
     boolean isDeclared = false;
-    for (Type type : root.kind == Kind.UNION ? List.of(root.children) : List.of(root)) {
+    for (Type type : branches(root)) {
       Integer position = type.positions.get(field);
       if (type.kind == Kind.MAP) {
         forms.addAll(forms(type.children[0]));
@@ -28,6 +28,18 @@ final class FieldTypes {
       }
     }
     return new FieldType(forms, isDeclared);
+  }
+
+  static List<String> names(Type root) {
+    return branches(root).stream()
+        .flatMap(type -> type.fields.stream())
+        .map(Field::name)
+        .distinct()
+        .toList();
+  }
+
+  private static List<Type> branches(Type type) {
+    return type.kind == Kind.UNION ? List.of(type.children) : List.of(type);
   }
 
   private static Set<Form> forms(Type type) {

@@ -5,9 +5,11 @@ import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.FieldType.Form;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.SchemaLimits;
-import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,22 +41,31 @@ final class FieldTypes {
           Types.OBJECT);
 
   private final Steps steps = new Steps(Steps.MOST);
-  private boolean isDeclared;
+  private final Set<String> names = new HashSet<>();
 
   private FieldTypes() {}
 
   static FieldType of(Node root, @Nullable String field) throws MismatchException {
     FieldTypes search = new FieldTypes();
+    int types = search.run(root, field);
+    Set<Form> forms =
+        BITS.entrySet().stream()
+            .filter(bits -> (types & bits.getValue()) == bits.getValue())
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet());
+    return new FieldType(forms, field == null || search.names.contains(field));
+  }
+
+  /** The search for any property passes the names of all. */
+  static List<String> names(Node root) throws MismatchException {
+    FieldTypes search = new FieldTypes();
+    int unused = search.run(root, "");
+    return List.copyOf(search.names);
+  }
+
+  private int run(Node root, @Nullable String field) throws MismatchException {
     try {
-      int types = search.types(root, field, 0);
-      Set<Form> forms = EnumSet.noneOf(Form.class);
-      BITS.forEach(
-          (form, bits) -> {
-            if ((types & bits) == bits) {
-              forms.add(form);
-            }
-          });
-      return new FieldType(forms, field == null || search.isDeclared);
+      return types(root, field, 0);
     } catch (Steps.Undecided e) {
       throw new MismatchException("", "finding a property's type takes too many steps");
     }
@@ -87,7 +98,8 @@ final class FieldTypes {
       return ownTypes(rule);
     }
     if (rule instanceof Rule.Properties properties) {
-      isDeclared |= properties.named().containsKey(field);
+      steps.take(properties.named().size());
+      names.addAll(properties.named().keySet());
       return properties.of(field, steps).stream()
           .mapToInt(node -> types(node, null, level))
           .reduce(ANY, (a, b) -> a & b);

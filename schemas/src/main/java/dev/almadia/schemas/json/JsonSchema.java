@@ -132,6 +132,11 @@ public final class JsonSchema implements ParsedSchema {
   }
 
   @Override
+  public List<String> fieldNames(List<Integer> message) throws MismatchException {
+    return FieldTypes.names(root);
+  }
+
+  @Override
   public FieldType typeOf(@Nullable String field, List<Integer> message) throws MismatchException {
     return FieldTypes.of(root, field);
   }

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,6 +132,13 @@ public final class ProtobufSchema implements ParsedSchema {
       // The library refuses some values with unchecked exceptions, such as a Value that is NaN.
       throw Mismatch.ofLibrary(e).toException();
     }
+  }
+
+  @Override
+  public List<String> fieldNames(List<Integer> message) throws MismatchException {
+    return Stream.of(MessageIndexes.select(file(), message).fields)
+        .map(field -> field.name)
+        .toList();
   }
 
   @Override
