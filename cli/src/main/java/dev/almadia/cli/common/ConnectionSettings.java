@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Combines the sources of a connection's settings. Options are the strongest. Below them is either
- * the profile of --profile, or the variables and below those the profile of ALMADIA_PROFILE.
+ * the profile of --profile, or the variables and below those the profile of ALMADIA_PROFILE. The
+ * profile of {@code profile use} counts only if nothing names a server, so that its credentials
+ * never go to another cluster.
  */
 public final class ConnectionSettings {
   /** ALMADIA_CERTS is not among them: on a broker's machine it names the broker's own key. */
@@ -46,6 +48,15 @@ public final class ConnectionSettings {
       Map<ProfileKey, String> options,
       String serverDefault) {
     String profile = profileName(console, profileOption);
+    boolean namesServer =
+        options.containsKey(ProfileKey.SERVER)
+            || !console.environment().getOrDefault("ALMADIA_SERVER", "").isEmpty();
+    if (profileOption == null && profile.isEmpty() && !namesServer) {
+      profile = new Profiles(console).inUse();
+      if (!profile.isEmpty()) {
+        console.hint("using profile " + Errors.oneLine(profile));
+      }
+    }
     Map<ProfileKey, String> settings = new EnumMap<>(ProfileKey.class);
     if (profileOption != null || !profile.isEmpty()) {
       settings.putAll(new Profiles(console).read(profile));

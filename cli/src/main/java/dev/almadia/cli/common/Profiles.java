@@ -32,6 +32,7 @@ public final class Profiles {
 
   private static final String NAME = "[\\p{L}\\p{N}][\\p{L}\\p{N}._-]{0,63}";
   private static final String SUFFIX = ".yaml";
+  private static final String IN_USE = "in-use";
 
   /** Standard input or a process substitution. Such a name means nothing to a later command. */
   private static final Pattern DESCRIPTOR = Pattern.compile("/dev/stdin|(/dev|/proc/self)/fd/\\d+");
@@ -55,6 +56,25 @@ public final class Profiles {
         .map(file -> file.substring(0, file.length() - SUFFIX.length()))
         .sorted()
         .toList();
+  }
+
+  /** The name that {@code profile use} has chosen; empty if there is none. */
+  public String inUse() {
+    Path choice = directory.resolve(IN_USE);
+    try {
+      return Files.exists(choice) ? SmallFiles.read(choice).strip() : "";
+    } catch (IOException e) {
+      throw CliException.usage(Errors.why(e) + "; run: almadia profile use --none");
+    }
+  }
+
+  /** Chooses the profile for commands that name neither a profile nor a server. */
+  public void use(String name) throws IOException {
+    PrivateFiles.write(existingFile(name).resolveSibling(IN_USE), name + "\n");
+  }
+
+  public void useNone() throws IOException {
+    Files.deleteIfExists(directory.resolve(IN_USE));
   }
 
   /** The file of a profile, which need not exist. */
@@ -197,6 +217,9 @@ public final class Profiles {
     boolean unused = logOut(name);
     deleteCopies(name, new JsonObject());
     Files.delete(file(name));
+    if (inUse().equals(name)) {
+      useNone();
+    }
   }
 
   /** Deletes a profile's tokens. Returns false if it had none. */

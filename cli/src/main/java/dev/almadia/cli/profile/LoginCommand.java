@@ -76,7 +76,8 @@ public final class LoginCommand implements Callable<Integer>, Issuer.User {
   }
 
   static String chosen(Console console, @Nullable String option) {
-    String name = ConnectionSettings.profileName(console, option);
+    String named = ConnectionSettings.profileName(console, option);
+    String name = option == null && named.isEmpty() ? new Profiles(console).inUse() : named;
     if (name.isEmpty()) {
       throw CliException.usage("give --profile NAME; see: almadia profile create --help");
     }

@@ -26,6 +26,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code profile} commands. */
 @Command(
     name = "profile",
+    aliases = "profiles",
     description = "Save the brokers and credentials of a cluster under a name.",
     footer = {
       "  almadia profile create prod --server broker1:9400 --certs certs/admin",
@@ -36,6 +37,7 @@ import picocli.CommandLine.Parameters;
     subcommands = {
       ProfileCommand.Create.class,
       ProfileCommand.ListProfiles.class,
+      UseCommand.class,
       ProfileCommand.Delete.class
     })
 @SuppressWarnings("unused") // Filled in by picocli.
@@ -168,7 +170,8 @@ public final class ProfileCommand {
     public Integer call() {
       Profiles profiles = new Profiles(console);
       JsonObject all = new JsonObject();
-      Table table = new Table("NAME", "SERVER", "CREDENTIALS");
+      Table table = new Table("NAME", "SERVER", "CREDENTIALS", "IN USE");
+      String inUse = profiles.inUse();
       for (String name : profiles.names()) {
         Map<ProfileKey, String> settings = profiles.read(name);
         JsonObject fields = new JsonObject();
@@ -181,7 +184,8 @@ public final class ProfileCommand {
                 .filter(settings::containsKey)
                 .map(key -> key.key() + " " + settings.get(key))
                 .findFirst()
-                .orElse("-"));
+                .orElse("-"),
+            name.equals(inUse) ? "yes" : "-");
       }
       new Output(console, format).tree(all, table);
       return ExitCode.OK;

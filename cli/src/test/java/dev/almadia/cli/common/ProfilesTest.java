@@ -96,6 +96,28 @@ class ProfilesTest {
   }
 
   @Test
+  void theProfileInUseGivesItsCredentialsToNoOtherServer() throws IOException {
+    run("use prd").refuses(ExitCode.NOT_FOUND, "did you mean 'prod'");
+    run("use prod").succeeds();
+    assertThat(resolve(null, Map.of())).isEqualTo("[::1]:1 ofProfile");
+    assertThat(resolve(null, Map.of(ProfileKey.SERVER, "localhost:3")))
+        .isEqualTo("localhost:3 none");
+    cli.environment.put("ALMADIA_SERVER", "localhost:2");
+    assertThat(resolve(null, Map.of())).isEqualTo("localhost:2 none");
+    assertThat(run("use prod").err()).contains("ALMADIA_SERVER overrides");
+  }
+
+  @Test
+  void theChoiceOfAProfileEndsWithNoneOrWithItsDeletion() {
+    for (String end : List.of("use --none", "delete prod")) {
+      run("use prod").succeeds();
+      assertThat(run("list").out()).endsWith("yes\n");
+      run(end).succeeds();
+      assertThat(file.resolveSibling("in-use")).doesNotExist();
+    }
+  }
+
+  @Test
   void readsEditedFilesAndNamesTheLineOfAMistake() throws IOException {
     Files.writeString(
         file,
