@@ -17,6 +17,8 @@ import picocli.CommandLine.Model.OptionSpec;
  * rewritten.
  */
 final class KafkaHabits {
+  private static final String TO_DATETIME = "--to-datetime";
+
   /** Options that stand for others. */
   private static final Map<String, List<String>> OPTIONS =
       Map.of(
@@ -34,6 +36,8 @@ final class KafkaHabits {
           List.of("--to", "end"),
           "--to-offset",
           List.of("--to"),
+          TO_DATETIME,
+          List.of("--to"),
           "--shift-by",
           List.of("--shift"));
 
@@ -44,8 +48,15 @@ final class KafkaHabits {
 
   private KafkaHabits() {}
 
+  /** Our name for an option of Kafka's tools. Other names stay. */
+  static String ourName(String option) {
+    return OPTIONS.getOrDefault(option, List.of(option)).get(0);
+  }
+
   static String[] rewrite(CommandLine root, String[] args) {
-    Deque<String> rest = new ArrayDeque<>(List.of(args));
+    List<String> all = List.of(args);
+    int end = all.contains("--") ? all.indexOf("--") : all.size();
+    Deque<String> rest = new ArrayDeque<>(all.subList(0, end));
     List<String> path = new ArrayList<>();
     CommandLine command = root;
     while (!rest.isEmpty() && command.getSubcommands().containsKey(rest.element())) {
@@ -56,16 +67,21 @@ final class KafkaHabits {
     List<String> options = new ArrayList<>();
     Map<String, List<String>> arguments =
         Map.of("--group", new ArrayList<>(), "--topic", new ArrayList<>());
-    while (!rest.isEmpty() && !rest.element().equals("--")) {
+    while (!rest.isEmpty()) {
       String word = rest.remove();
       String[] parts = word.split("=", 2);
+      boolean hasValue = parts.length > 1 || !rest.isEmpty();
       OptionSpec own = spec.optionsMap().get(parts[0]);
       List<String> replacement = OPTIONS.get(parts[0]);
       List<String> values = own == null && takes(spec, parts[0]) ? arguments.get(parts[0]) : null;
       if (own == null && replacement != null && spec.optionsMap().containsKey(replacement.get(0))) {
         options.addAll(replacement);
-        options.addAll(List.of(parts).subList(1, parts.length));
-      } else if (values != null && (parts.length > 1 || !rest.isEmpty())) {
+        if (parts[0].equals(TO_DATETIME) && hasValue) {
+          options.add("@" + (parts.length > 1 ? parts[1] : rest.remove()));
+        } else {
+          options.addAll(List.of(parts).subList(1, parts.length));
+        }
+      } else if (values != null && hasValue) {
         values.add(parts.length > 1 ? parts[1] : rest.remove());
       } else {
         options.add(word);
@@ -83,7 +99,7 @@ final class KafkaHabits {
     path.addAll(arguments.getOrDefault(isTopicFirst ? "--topic" : "--group", List.of()));
     path.addAll(options);
     path.addAll(isTopicFirst ? List.of() : arguments.getOrDefault("--topic", List.of()));
-    path.addAll(rest);
+    path.addAll(all.subList(end, all.size()));
     return path.toArray(String[]::new);
   }
 

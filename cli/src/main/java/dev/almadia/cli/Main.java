@@ -6,6 +6,8 @@ import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.StandardStreams;
+import dev.almadia.cli.help.Candidates;
+import dev.almadia.cli.help.HelpLayout;
 import dev.almadia.cli.server.LogStream;
 import dev.almadia.client.AlmadiaException;
 import java.io.IOException;
@@ -18,6 +20,8 @@ import java.util.Locale;
 import java.util.logging.LogManager;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -28,21 +32,6 @@ import picocli.CommandLine.ParseResult;
  * {@link ExitCode}; a stack trace never reaches the user.
  */
 public final class Main {
-  private static final List<String> HELP_ORDER =
-      List.of(
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_FOOTER_HEADING,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_FOOTER,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_SYNOPSIS_HEADING,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_SYNOPSIS,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_DESCRIPTION_HEADING,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_DESCRIPTION,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_PARAMETER_LIST_HEADING,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_PARAMETER_LIST,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_OPTION_LIST_HEADING,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_OPTION_LIST,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING,
-          CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST);
-
   /** Java substitutes this for characters that it cannot decode. */
   private static final char UNREADABLE = '\uFFFD';
 
@@ -112,11 +101,28 @@ public final class Main {
         return ExitCode.USAGE;
       }
     }
-    String first = args.length > 0 ? args[0] : "";
-    CommandLine commandLine = commandLine(console, factory, first);
+    List<String> typed = List.of(args);
+    if (args.length > 1 && args[0].equals(Candidates.REQUEST)) {
+      Candidates candidates = new Candidates(console, typed.subList(1, args.length));
+      Invocation partial = invocation(console, factory, candidates.markedWords());
+      candidates.print(partial.root(), partial.words());
+      return flushed(console, ExitCode.OK);
+    }
+    Invocation whole = invocation(console, factory, typed);
+    return flushed(console, whole.root().execute(whole.words().toArray(String[]::new)));
+  }
+
+  /** A command line in the form that the parser takes, with the commands that it needs. */
+  private record Invocation(CommandLine root, List<String> words) {}
+
+  private static Invocation invocation(
+      Console console, CommandLine.IFactory factory, List<String> typed) {
+    CommandWords words = new CommandWords(console, typed);
+    CommandLine root = commandLine(console, factory, words.first());
     // "-k @home" is a key and not a file of arguments, which only a broker's command line needs.
-    commandLine.setExpandAtFiles(first.matches("server|@.*"));
-    return flushed(console, commandLine.execute(KafkaHabits.rewrite(commandLine, args)));
+    root.setExpandAtFiles(words.first().matches("server|@.*"));
+    String[] ordered = words.ordered(root).toArray(String[]::new);
+    return new Invocation(root, List.of(KafkaHabits.rewrite(root, ordered)));
   }
 
   /** Fails the command if its output was cut short, whatever its own exit code. */
@@ -150,19 +156,20 @@ public final class Main {
         .setUsageHelpLongOptionsMaxWidth(34)
         .setAbbreviatedOptionsAllowed(false)
         .setParameterExceptionHandler(main::usageError)
-        .setExecutionExceptionHandler(main::failure)
-        .setHelpSectionKeys(HELP_ORDER);
-    headExamples(commandLine);
+        .setExecutionExceptionHandler(main::failure);
+    addShortYes(commandLine);
+    HelpLayout.apply(commandLine, console);
     return commandLine;
   }
 
-  /** Every command's footer holds examples. */
-  private static void headExamples(CommandLine command) {
-    CommandLine.Model.UsageMessageSpec usage = command.getCommandSpec().usageMessage();
-    if (usage.footer().length > 0) {
-      usage.footerHeading("Examples:%n");
+  /** Every {@code --yes} is also {@code -y}. */
+  private static void addShortYes(CommandLine command) {
+    CommandSpec spec = command.getCommandSpec();
+    OptionSpec yes = spec.findOption("--yes");
+    if (yes != null && spec.findOption('y') == null) {
+      spec.remove(yes).addOption(yes.toBuilder().names("-y", "--yes").build());
     }
-    command.getSubcommands().values().forEach(Main::headExamples);
+    command.getSubcommands().values().forEach(Main::addShortYes);
   }
 
   private int usageError(ParameterException e, String[] args) {

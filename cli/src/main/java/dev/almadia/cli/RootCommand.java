@@ -53,11 +53,11 @@ import picocli.CommandLine.Option;
     },
     synopsisSubcommandLabel = "COMMAND",
     versionProvider = VersionCommand.Provider.class,
-    commandListHeading = "%nCommands:%n",
+    commandListHeading = "",
     optionListHeading = "%nOptions:%n")
 @SuppressWarnings("unused") // Fields are read by picocli.
 final class RootCommand {
-  /** Commands that need no other part of the tree, in the order of the help. */
+  /** Commands that need no other part of the tree, in the order of the reference. */
   private static final List<Class<?>> EVERYDAY =
       List.of(
           DemoCommand.class,

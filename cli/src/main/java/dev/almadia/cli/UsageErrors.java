@@ -60,9 +60,15 @@ final class UsageErrors {
       return problem
           + " '"
           + Errors.oneLine(name)
-          + "'; "
+          + (isOption && !spec.subcommands().isEmpty()
+              ? "' here; options go after the command; "
+              : "'; ")
           + help
-          + Suggestions.near(name, known).map(near -> "; did you mean '" + near + "'?").orElse("");
+          + Suggestions.near(name, known)
+              // Any letter is near any other.
+              .filter(near -> !name.matches("-.") || near.equalsIgnoreCase(name))
+              .map(near -> "; did you mean '" + near + "'?")
+              .orElse("");
     }
     String text = Errors.oneLine(String.valueOf(e.getMessage()));
     for (List<String> wording : WORDINGS) {

@@ -386,7 +386,8 @@ class CommandTest {
     assertThat(runPlain("--version").out()).startsWith("almadia ").doesNotContain("${");
     assertThat(run("version").out()).contains("almadia");
     assertThat(runPlain("completion", "bash").out()).contains("complete -F _complete_almadia");
-    assertThat(runPlain("completion", "fish").out()).contains("-a topics");
+    assertThat(runPlain("completion", "fish").out())
+        .contains("case almadia/topics almadia/topic\n");
     assertThat(runPlain("explain", "no-leader").out()).contains("yes, after a pause");
     assertThat(runPlain("explain").out()).contains("OUTCOME_UNKNOWN");
   }

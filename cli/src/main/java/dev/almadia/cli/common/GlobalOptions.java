@@ -92,6 +92,16 @@ public final class GlobalOptions {
     this.console = console;
   }
 
+  /** Whether a command has these options. */
+  public static boolean areIn(CommandSpec command) {
+    return command.findOption("--profile") != null && command.findOption("--server") != null;
+  }
+
+  /** Describes these options apart from any command. */
+  public static CommandSpec spec(Console console) {
+    return CommandSpec.forAnnotatedObject(new GlobalOptions(console));
+  }
+
   /** The form asked for, table if none. */
   public Format format() {
     return output == null ? Format.table : output;

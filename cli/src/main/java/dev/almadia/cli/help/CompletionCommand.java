@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.help;
 
+import com.google.common.io.Resources;
 import dev.almadia.cli.common.ConsoleCommand;
 import dev.almadia.cli.common.ExitCode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import picocli.AutoComplete;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -14,10 +18,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Writes a completion script. */
+/**
+ * Writes a completion script. It holds the commands and options, and asks {@link Candidates} for
+ * values.
+ */
 @Command(
     name = "completion",
-    description = "Print a shell completion script.",
+    description = {
+      "Print a shell completion script.",
+      "It completes commands, options, files, settings, profiles, and the cluster's topics and groups."
+    },
     footer = {
       "  source <(almadia completion bash)",
       "  almadia completion zsh > ~/.almadia-completion.zsh",
@@ -44,55 +54,62 @@ public final class CompletionCommand extends ConsoleCommand {
   private boolean help;
 
   @Override
-  public Integer call() {
-    CommandLine root = self.root().commandLine();
-    // The script for bash switches on zsh's own support for bash completions.
-    console.out().print(shell == Shell.fish ? fish(root) : AutoComplete.bash("almadia", root));
+  public Integer call() throws IOException {
+    StringBuilder cases = new StringBuilder();
+    addCases(cases, List.of("almadia"), self.root());
+    String name = shell == Shell.fish ? "completion.fish" : "completion.sh";
+    String script =
+        Resources.toString(
+            Resources.getResource(CompletionCommand.class, name), StandardCharsets.UTF_8);
+    console.out().print(script.replace("# CASES\n", cases));
     return ExitCode.OK;
   }
 
-  private static String fish(CommandLine root) {
-    StringBuilder out = new StringBuilder("# fish completion for almadia\n");
-    out.append("complete -c almadia -f\n");
-    for (Map.Entry<String, CommandLine> e : new TreeMap<>(root.getSubcommands()).entrySet()) {
-      CommandSpec spec = e.getValue().getCommandSpec();
-      line(out, "__fish_use_subcommand", "-a " + e.getKey(), description(spec));
-      inside(out, "__fish_seen_subcommand_from " + e.getKey(), e.getValue());
-    }
-    return out.toString();
-  }
-
-  /** Options and commands below a command, and below these. */
-  private static void inside(StringBuilder out, String seen, CommandLine command) {
-    options(out, seen, command.getCommandSpec());
-    command
-        .getSubcommands()
-        .forEach(
-            (name, sub) -> {
-              line(out, seen, "-a " + name, description(sub.getCommandSpec()));
-              inside(out, seen + "; and __fish_seen_subcommand_from " + name, sub);
-            });
-  }
-
-  private static void options(StringBuilder out, String condition, CommandSpec spec) {
+  /**
+   * Adds what may follow a command, and each command below it.
+   *
+   * @param paths the spellings of the command, such as {@code almadia/topics} and {@code
+   *     almadia/topic}
+   */
+  private void addCases(StringBuilder out, List<String> paths, CommandSpec spec) {
+    Map<String, String> commands = new TreeMap<>();
+    Map<String, String> options = new TreeMap<>();
+    List<CommandSpec> children =
+        spec.subcommands().values().stream().distinct().map(CommandLine::getCommandSpec).toList();
+    children.forEach(
+        child -> commands.put(child.name(), firstLine(child.usageMessage().description())));
     for (OptionSpec option : spec.options()) {
-      String description = option.description().length == 0 ? "" : option.description()[0];
-      line(out, condition, "-l " + option.longestName().replaceFirst("^-+", ""), description);
+      if (!option.hidden()) {
+        List.of(option.names()).forEach(name -> options.put(name, firstLine(option.description())));
+      }
+    }
+    out.append(
+        shell == Shell.fish
+            ? "case %s\nset subcommands %s\nset flags %s\n"
+                .formatted(String.join(" ", paths), described(commands), described(options))
+            : "%s) subcommands=(%s) flags=(%s) ;;\n"
+                .formatted(
+                    String.join("|", paths),
+                    String.join(" ", commands.keySet()),
+                    String.join(" ", options.keySet())));
+    for (CommandSpec child : children) {
+      addCases(
+          out,
+          paths.stream()
+              .flatMap(path -> child.names().stream().map(name -> path + "/" + name))
+              .toList(),
+          child);
     }
   }
 
-  private static String description(CommandSpec spec) {
-    String[] lines = spec.usageMessage().description();
-    return lines.length == 0 ? "" : lines[0];
+  private static String firstLine(String[] lines) {
+    return String.join("\n", lines).lines().findFirst().orElse("");
   }
 
-  private static void line(StringBuilder out, String condition, String what, String description) {
-    out.append("complete -c almadia -n '")
-        .append(condition)
-        .append("' ")
-        .append(what)
-        .append(" -d '")
-        .append(description.replace("'", ""))
-        .append("'\n");
+  /** For fish, a tab separates a word from its description. */
+  private static String described(Map<String, String> words) {
+    return words.entrySet().stream()
+        .map(word -> word.getKey() + "\\t'" + word.getValue().replaceAll("['\\\\]", "\\\\$0") + "'")
+        .collect(Collectors.joining(" "));
   }
 }

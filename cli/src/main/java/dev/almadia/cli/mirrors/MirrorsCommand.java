@@ -226,9 +226,7 @@ public final class MirrorsCommand {
         description = "Also delete the topics here that are still mirrored")
     private boolean deleteTopics;
 
-    @Option(
-        names = {"-y", "--yes"},
-        description = "Do not ask")
+    @Option(names = "--yes", description = "Do not ask")
     private boolean yes;
 
     @Override

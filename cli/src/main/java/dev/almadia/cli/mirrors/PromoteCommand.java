@@ -56,9 +56,7 @@ final class PromoteCommand extends MirrorCommand {
       description = "Then give up with exit code 6, and change nothing; from 6s to 1h (default 1m)")
   private Duration limit = Duration.ofMinutes(1);
 
-  @Option(
-      names = {"-y", "--yes"},
-      description = "Do not ask")
+  @Option(names = "--yes", description = "Do not ask")
   private boolean yes;
 
   @Override
