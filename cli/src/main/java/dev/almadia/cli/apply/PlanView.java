@@ -5,6 +5,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.almadia.cli.apply.TopicChange.Action;
 import dev.almadia.cli.apply.TopicChange.Difference;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Units;
 import dev.almadia.v1.RetentionImpact;
 import java.util.ArrayList;
@@ -65,7 +66,7 @@ final class PlanView {
 
   private static String loss(RetentionImpact loss) {
     int unknown = loss.getUnknownPartitionsCount();
-    return Units.records(loss.getRecords())
+    return OffsetCounts.records(loss.getRecords())
         + " ("
         + Units.bytes(loss.getBytes())
         + ")"

@@ -4,6 +4,7 @@ package dev.almadia.cli.cluster;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
@@ -82,8 +83,10 @@ final class ClusterHistoryCommand extends ClientCommand {
     Map<Long, Object[]> rows = new TreeMap<>();
     for (int column = 1; column < headings.length; column++) {
       HistorySeries series = history.getSeries(column - 1);
-      headings[column] =
+      String heading =
           series.getName().replace("_per_second", "/s").replace('_', '-').toUpperCase(Locale.ROOT);
+      headings[column] =
+          series.getName().equals("lag_records") ? OffsetCounts.heading(heading) : heading;
       for (HistoryPoint point : series.getPointsList()) {
         Object[] row =
             rows.computeIfAbsent(

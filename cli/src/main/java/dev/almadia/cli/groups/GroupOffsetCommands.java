@@ -4,12 +4,17 @@ package dev.almadia.cli.groups;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
+import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.consume.OffsetRange;
 import dev.almadia.cli.text.Json;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.Group;
 import dev.almadia.v1.GroupPartition;
 import dev.almadia.v1.OffsetChange;
@@ -76,7 +81,7 @@ final class GroupOffsetCommands {
               "almadia: group '"
                   + group
                   + "' is "
-                  + Units.records(sum.records)
+                  + OffsetCounts.records(sum.records)
                   + " behind"
                   + (sum.failed > 0
                       ? ", and " + Units.count(sum.failed, "partition") + " did not answer"
@@ -147,6 +152,16 @@ final class GroupOffsetCommands {
         description = "Only these partitions; needs one topic")
     private List<Integer> partitions = new ArrayList<>();
 
+    @Option(
+        names = "--all-topics",
+        description = "All topics with committed offsets, which is the default")
+    private boolean allTopics;
+
+    @Option(
+        names = "--no-create",
+        description = "Exit with 3 if the group does not exist, instead of creating it")
+    private boolean noCreate;
+
     @Option(names = "--all", description = "Show each partition, however many there are")
     private boolean all;
 
@@ -164,6 +179,9 @@ final class GroupOffsetCommands {
       try (AlmadiaClient client = global.connect()) {
         List<OffsetChange> plan =
             client.admin().groups().resetOffsets(request.toBuilder().setValidateOnly(true).build());
+        boolean isNew =
+            plan.stream().noneMatch(OffsetChange::hasFromOffset)
+                && maybeWarnOfNewGroup(client.admin());
         if (dryRun) {
           show(plan);
           console.say("dry run: nothing was changed");
@@ -174,20 +192,51 @@ final class GroupOffsetCommands {
           console.err().print(table(plan).render());
           Confirmation.ask(
               console,
-              "Group '" + group + "' will never see " + Units.records(skipped) + ".",
+              "Group '" + group + "' will never see " + OffsetCounts.records(skipped) + ".",
               group,
-              "this skips " + Units.records(skipped) + " and needs --yes; see --dry-run");
+              "this skips " + OffsetCounts.records(skipped) + " and needs --yes; see --dry-run");
         }
         ResetOffsetsResponse done = client.admin().groups().reset(request);
         // The answer of the first try was lost: what it did is what was planned.
         show(done.getDoneBefore() ? plan : done.getChangesList());
+        if (isNew) {
+          console.say(
+              "created the group; to undo that: almadia groups delete " + ShellWords.quote(group));
+        }
         return ExitCode.OK;
+      }
+    }
+
+    /** It does not ask, because scripts prepare new groups this way, also on a terminal. */
+    private boolean maybeWarnOfNewGroup(Admin admin) {
+      try {
+        Group unused = admin.groups().get(group, false);
+        return false;
+      } catch (AlmadiaException e) {
+        if (noCreate) {
+          throw e;
+        }
+        if (!e.reason().equals("GROUP_NOT_FOUND")) {
+          // A seek does not need the permission to describe its group.
+          return false;
+        }
+        String near = e.metadata().get("did_you_mean");
+        console.say(
+            Errors.oneLine(
+                "almadia: warning: group '"
+                    + group
+                    + "' does not exist, so a seek creates it unless you add --no-create"
+                    + (near == null || near.equals(like) ? "" : "; did you mean '" + near + "'?")));
+        return true;
       }
     }
 
     private ResetOffsetsRequest request() {
       if (Stream.of(to, like, shift).filter(one -> one != null).count() != 1) {
         throw CliException.usage("give the target with one of --to, --like and --shift");
+      }
+      if (allTopics && !topics.isEmpty()) {
+        throw CliException.usage("give either topics or --all-topics");
       }
       if (!partitions.isEmpty() && topics.size() != 1) {
         throw CliException.usage("-p needs exactly one topic");

@@ -2,6 +2,7 @@
 package dev.almadia.cli.groups;
 
 import com.google.protobuf.util.Timestamps;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.v1.DeliveryMode;
@@ -29,6 +30,11 @@ import java.util.stream.Collectors;
  * partitions.
  */
 final class GroupTables {
+  private static final String LAG = OffsetCounts.heading("LAG");
+  private static final String LOST = OffsetCounts.heading("LOST");
+  private static final String SKIPPED = OffsetCounts.heading("SKIPPED");
+  private static final String REPLAYED = OffsetCounts.heading("REPLAYED");
+
   private GroupTables() {}
 
   static String state(GroupState state) {
@@ -119,7 +125,7 @@ final class GroupTables {
       topics.computeIfAbsent(partition.getSource().getTopic(), name -> new Sum()).add(partition);
     }
     Table table =
-        new Table("TOPIC", "PARTITIONS", "UNOWNED", "LAG", "SIZE", "OLDEST", "LOST", "NOT REACHED");
+        new Table("TOPIC", "PARTITIONS", "UNOWNED", LAG, "SIZE", "OLDEST", LOST, "NOT REACHED");
     topics.forEach(
         (topic, sum) ->
             table.row(
@@ -160,8 +166,7 @@ final class GroupTables {
 
   static Table lagByPartition(List<GroupPartition> partitions) {
     Table table =
-        new Table(
-            "PARTITION", "COMMITTED", "END", "LAG", "SIZE", "OLDEST", "LOST", "MEMBER", "WAITS");
+        new Table("PARTITION", "COMMITTED", "END", LAG, "SIZE", "OLDEST", LOST, "MEMBER", "WAITS");
     for (GroupPartition one : partitions) {
       GroupLag lag = one.getLag();
       boolean isKnown = !lag.hasFailure();
@@ -176,7 +181,7 @@ final class GroupTables {
           orDash(one.getMemberId()),
           isKnown ? waits(one) : lag.getFailure().getReason());
     }
-    return table.withOptional("SIZE", "LOST", "OLDEST", "COMMITTED", "END");
+    return table.withOptional("SIZE", LOST, "OLDEST", "COMMITTED", "END");
   }
 
   private static String waits(GroupPartition partition) {
@@ -222,7 +227,7 @@ final class GroupTables {
   }
 
   private static Table changesByPartition(List<OffsetChange> changes) {
-    Table table = new Table("PARTITION", "FROM", "TO", "SKIPPED", "REPLAYED");
+    Table table = new Table("PARTITION", "FROM", "TO", SKIPPED, REPLAYED);
     for (OffsetChange one : changes) {
       table.row(
           one.getSource().getTopic() + "/" + one.getSource().getPartition(),
@@ -242,7 +247,7 @@ final class GroupTables {
       sums[1] += one.getSkippedRecords();
       sums[2] += one.getReplayedRecords();
     }
-    Table table = new Table("TOPIC", "PARTITIONS", "SKIPPED", "REPLAYED");
+    Table table = new Table("TOPIC", "PARTITIONS", SKIPPED, REPLAYED);
     topics.forEach(
         (topic, sums) -> table.row(topic, sums[0], Units.count(sums[1]), Units.count(sums[2])));
     return table;
@@ -263,7 +268,7 @@ final class GroupTables {
 
   /** One row per group, with its last measured lag. */
   static Table lagSummaries(List<GroupSummary> groups) {
-    Table table = new Table("GROUP", "STATE", "MEMBERS", "LAG", "OLDEST", "NOTE");
+    Table table = new Table("GROUP", "STATE", "MEMBERS", LAG, "OLDEST", "NOTE");
     for (GroupSummary one : groups) {
       LagSummary lag = one.getLag();
       table.row(

@@ -7,6 +7,7 @@ import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Json;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code groups} commands. */
 @Command(
     name = "groups",
+    aliases = "group",
     description = {
       "Show consumer groups and their lag, and set their offsets.",
       "The first consumer creates a group: almadia consume -g GROUP TOPIC"
@@ -114,7 +116,7 @@ public final class GroupsCommand {
               .row("state", GroupTables.state(found.getState()))
               .row("coordinator", "broker " + found.getCoordinatorBrokerId())
               .row("created", Timestamps.toString(found.getCreateTime()))
-              .row("behind", Units.records(sum.records) + ", " + Units.bytes(sum.bytes));
+              .row("behind", OffsetCounts.records(sum.records) + ", " + Units.bytes(sum.bytes));
       GroupTables.delivery(found).ifPresent(delivery -> table.row("delivery", delivery));
       if (!found.getKafkaProtocolType().isEmpty()) {
         table.row("protocol", "Kafka (" + found.getKafkaProtocolType() + ")");

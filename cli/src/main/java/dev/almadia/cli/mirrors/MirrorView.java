@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.mirrors;
 
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.v1.DescribeMirrorResponse;
@@ -53,7 +54,8 @@ final class MirrorView {
   }
 
   static String status(DescribeMirrorResponse described) {
-    Table table = new Table("TOPIC", "STATE", "BEHIND", "BY", "GROUPS", "NOTE");
+    Table table =
+        new Table("TOPIC", "STATE", OffsetCounts.heading("BEHIND"), "BY", "GROUPS", "NOTE");
     Table partitions = new Table("PARTITION", "COPIED TO", "KNOWN END", "OWN FROM");
     for (MirrorTopic one : described.getTopicsList()) {
       table.row(

@@ -5,6 +5,7 @@ import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.PartitionName;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.RestoredTopics;
 import dev.almadia.client.Admin;
@@ -62,7 +63,7 @@ final class RestoreCommand extends AdminCommand {
       Confirmation.ask(
           console,
           "This restores "
-              + Units.count(plan.getRestored().getRecords(), "record")
+              + OffsetCounts.records(plan.getRestored().getRecords())
               + ", and gives out the offsets from "
               + plan.getEndOffset()
               + " again.",

@@ -3,6 +3,7 @@ package dev.almadia.cli.queues;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.Errors;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.v1.JobState;
@@ -87,7 +88,7 @@ final class QueueTables {
                 "PARTITION",
                 "FINISHED-BELOW",
                 "END",
-                "BACKLOG",
+                OffsetCounts.heading("BACKLOG"),
                 "LEASED",
                 "WAITING",
                 "DEAD",
@@ -133,7 +134,7 @@ final class QueueTables {
   private static Table queueTable(String... first) {
     Stream<String> figures =
         Stream.of(
-            "BACKLOG",
+            OffsetCounts.heading("BACKLOG"),
             "LEASED",
             "WAITING",
             "OLDEST",
@@ -248,7 +249,7 @@ final class QueueTables {
       if (stats.getLost() > 0) {
         lines.add(
             name
-                + Units.records(stats.getLost())
+                + OffsetCounts.records(stats.getLost())
                 + " trimmed while unfinished, last at "
                 + Units.instant(stats.getLastLossTimeMs())
                 + "; add workers, or keep records longer");

@@ -9,7 +9,7 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.cli.consume.OffsetRange;
 import dev.almadia.cli.consume.RangeResolver;
-import dev.almadia.cli.text.Units;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.Outcome;
@@ -180,7 +180,9 @@ final class RedriveCommand extends ClientCommand {
       CommittedOffset committed = committed();
       this.cursor = new RedriveCursor(committed.getOffset(), committed.getNote());
       if (cursor.offset() < end.getLogStartOffset()) {
-        say(Units.records(end.getLogStartOffset() - cursor.offset()) + " removed before a redrive");
+        say(
+            OffsetCounts.records(end.getLogStartOffset() - cursor.offset())
+                + " removed before a redrive");
         cursor.advanceTo(end.getLogStartOffset());
       }
     }

@@ -6,6 +6,7 @@ import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.consume.RangeResolver;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
@@ -104,7 +105,13 @@ final class SeekCommand extends AdminCommand {
         .flatMap(queue -> queue.getPartitionsList().stream())
         .filter(one -> !one.hasFailure())
         .forEach(one -> known.put(one.getPartition(), one));
-    Table table = new Table("PARTITION", "FROM", "TO", "OLD-BACKLOG", "NEW-BACKLOG");
+    Table table =
+        new Table(
+            "PARTITION",
+            "FROM",
+            "TO",
+            OffsetCounts.heading("OLD-BACKLOG"),
+            OffsetCounts.heading("NEW-BACKLOG"));
     for (int partition : new TreeSet<>(plan.getOffsetsMap().keySet())) {
       long offset = plan.getOffsetsOrThrow(partition);
       QueuePartition one = known.get(partition);

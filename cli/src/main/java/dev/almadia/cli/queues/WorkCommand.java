@@ -8,6 +8,7 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
 import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
@@ -360,7 +361,7 @@ final class WorkCommand extends ClientCommand {
               + "/"
               + loss.getPartition()
               + ": "
-              + Units.records(loss.getLostRecords())
+              + OffsetCounts.records(loss.getLostRecords())
               + " trimmed while unfinished; add workers, or keep records longer");
     }
 

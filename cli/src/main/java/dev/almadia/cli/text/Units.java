@@ -14,7 +14,8 @@ import picocli.CommandLine.TypeConversionException;
 /** Parses and formats durations, sizes and counts. */
 public final class Units {
   private static final Pattern TIME = Pattern.compile("([0-9]{1,12})(ms|s|m|h|d)");
-  private static final Pattern SIZE = Pattern.compile("([0-9]{1,18})(B|KiB|MiB|GiB|kB|MB|GB)?");
+  private static final Pattern SIZE =
+      Pattern.compile("([0-9]{1,18})(B|KiB|MiB|GiB|TiB|PiB|kB|MB|GB|TB|PB)?");
 
   private Units() {}
 
@@ -48,7 +49,7 @@ public final class Units {
     Matcher m = SIZE.matcher(text);
     if (!m.matches()) {
       throw new IllegalArgumentException(
-          "'" + text + "' is not a size; write bytes, or a number and KiB, MiB or GiB");
+          "'" + text + "' is not a size; write bytes, or a number and KiB, MiB, GiB or TiB");
     }
     long number = Long.parseLong(m.group(1));
     String unit = m.group(2) == null ? "B" : m.group(2);
@@ -56,9 +57,13 @@ public final class Units {
       case "KiB" -> Math.multiplyExact(number, 1L << 10);
       case "MiB" -> Math.multiplyExact(number, 1L << 20);
       case "GiB" -> Math.multiplyExact(number, 1L << 30);
+      case "TiB" -> Math.multiplyExact(number, 1L << 40);
+      case "PiB" -> Math.multiplyExact(number, 1L << 50);
       case "kB" -> Math.multiplyExact(number, 1_000L);
       case "MB" -> Math.multiplyExact(number, 1_000_000L);
       case "GB" -> Math.multiplyExact(number, 1_000_000_000L);
+      case "TB" -> Math.multiplyExact(number, 1_000_000_000_000L);
+      case "PB" -> Math.multiplyExact(number, 1_000_000_000_000_000L);
       default -> number;
     };
   }

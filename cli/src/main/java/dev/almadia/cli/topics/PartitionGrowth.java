@@ -8,6 +8,7 @@ import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.Pacer;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaException;
@@ -120,7 +121,7 @@ final class PartitionGrowth {
           unread(reading.stream().map(GroupSummary::getGroup).toList(), ends);
       unread.forEach(
           (group, records) ->
-              console.say("group '" + group + "' has not read " + Units.records(records)));
+              console.say("group '" + group + "' has not read " + OffsetCounts.records(records)));
       unfinished(queues(), ends)
           .forEach(group -> console.say("queue group '" + group + "' has unfinished records"));
     } catch (AlmadiaException e) {

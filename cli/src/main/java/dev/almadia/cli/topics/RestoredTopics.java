@@ -4,6 +4,7 @@ package dev.almadia.cli.topics;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.codec.text.TopicWarnings;
@@ -28,7 +29,9 @@ public final class RestoredTopics {
   private RestoredTopics() {}
 
   public static Table table(List<RestoredTopic> topics) {
-    Table table = new Table("TOPIC", "PARTITIONS", "RECORDS", "SIZE", "NEWEST RECORD");
+    boolean isRebuilt = topics.stream().anyMatch(topic -> topic.getRebuiltPartitionsCount() > 0);
+    String records = isRebuilt ? OffsetCounts.heading("RECORDS") : "RECORDS";
+    Table table = new Table("TOPIC", "PARTITIONS", records, "SIZE", "NEWEST RECORD");
     topics.forEach(
         topic ->
             table.row(
@@ -107,7 +110,7 @@ public final class RestoredTopics {
               + (isCreated ? "removes" : "would remove")
               + " about "
               + topic.getExpiredRecords()
-              + " of the "
+              + (topic.getRebuiltPartitionsCount() > 0 ? " of up to " : " of the ")
               + topic.getRecords()
               + " records of topic '"
               + topic.getTopic()

@@ -5,6 +5,7 @@ import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
@@ -52,7 +53,7 @@ final class RetentionChange {
         impact.getRecords() == 0
             ? "removes nothing"
             : "removes "
-                + Units.records(impact.getRecords())
+                + OffsetCounts.records(impact.getRecords())
                 + " ("
                 + Units.bytes(impact.getBytes())
                 + ") of "
@@ -67,7 +68,8 @@ final class RetentionChange {
   }
 
   private static Table table(RetentionImpact impact) {
-    Table table = new Table("PARTITION", "NEW LOG START", "RECORDS TO GO", "SIZE");
+    Table table =
+        new Table("PARTITION", "NEW LOG START", OffsetCounts.heading("RECORDS TO GO"), "SIZE");
     for (PartitionImpact partition : impact.getPartitionsList()) {
       table.row(
           partition.getPartition(),

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.text.Units;
 import dev.almadia.codec.text.Suggestions;
+import dev.almadia.kafka.admin.KafkaTopicConfigs;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.Compaction;
 import dev.almadia.v1.Durability;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /** The settings of topics, as keys and values of the command line. */
 public final class TopicConfigs {
@@ -83,7 +85,7 @@ public final class TopicConfigs {
 
   /** The help text of {@code --config}. */
   public static final String HELP =
-      "A topic setting; repeatable:%n"
+      "A topic setting; repeatable. Kafka's names work too, and the value 'default' resets:%n"
           + "durability=synced|buffered%n"
           + "compression=any|none|gzip|lz4|zstd%n"
           + "max.batch.bytes=SIZE%n"
@@ -154,6 +156,11 @@ public final class TopicConfigs {
 
   /** Reads one setting, and fails as {@link #parse} does. */
   public static void set(TopicConfig.Builder config, String key, String value) {
+    // A group may be called "default". The default of retention.group is written "none".
+    if (value.equals(DEFAULT) && KEYS.contains(key) && !key.equals(RETENTION_GROUP)) {
+      config.clearField(descriptor(key));
+      return;
+    }
     switch (key) {
       case DURABILITY -> config.setDurability(durability(value));
       case MAX_BATCH_BYTES -> config.setMaxBatchBytes(bytes(value));
@@ -179,13 +186,30 @@ public final class TopicConfigs {
       case LOCAL_BYTES -> config.setLocalRetentionBytes(limit(key, value, UNLIMITED, Units::size));
       case SCHEMA_VALUE -> config.setSchemaValue(schemaCheck(key, value));
       case SCHEMA_KEY -> config.setSchemaKey(schemaCheck(key, value));
-      case SCHEMA_VALUE_SUBJECT, SCHEMA_KEY_SUBJECT ->
-          config.setField(descriptor(key), value.equals(DEFAULT) ? "" : value);
+      case SCHEMA_VALUE_SUBJECT, SCHEMA_KEY_SUBJECT -> config.setField(descriptor(key), value);
       case COMPACTION_MIN_AGE, COMPACTION_MAX_AGE, COMPACTION_DELETES, TIERING_LAG ->
           setAge(config, key, value);
-      default ->
-          throw CliException.usage("no setting '" + key + "'; " + Suggestions.nearOrAll(key, KEYS));
+      default -> throw CliException.usage("no setting '" + key + "'; " + adviceFor(key));
     }
+  }
+
+  private static String adviceFor(String unknownKey) {
+    return KafkaTopicConfigs.isKnown(unknownKey)
+        ? "files and restores do not take Kafka's names. At the Kafka port: "
+            + KafkaTopicConfigs.effectOf(unknownKey)
+        : Suggestions.nearOrAll(unknownKey, KEYS);
+  }
+
+  /** The words that a setting takes, apart from numbers and names. */
+  public static List<String> wordsOf(String key) {
+    return Stream.of(HELP.split("%n", -1))
+        .filter(line -> line.startsWith(key + "="))
+        .map(
+            line ->
+                line.replaceAll(".*=| .*", "") + (key.equals(RETENTION_GROUP) ? "" : "|" + DEFAULT))
+        .flatMap(values -> Stream.of(values.split("\\|", -1)))
+        .filter(word -> word.matches("[a-z0-9]+"))
+        .toList();
   }
 
   /** Whether a setting has the same value in both. */
@@ -243,10 +267,6 @@ public final class TopicConfigs {
   }
 
   private static void setAge(TopicConfig.Builder config, String key, String value) {
-    if (value.equals(DEFAULT)) {
-      config.clearField(descriptor(key));
-      return;
-    }
     try {
       long ageMs = value.equals("0") ? 0 : Units.time(value).toMillis();
       if (ageMs == 0 && (key.equals(COMPACTION_MAX_AGE) || key.equals(TIERING_LAG))) {
@@ -320,9 +340,6 @@ public final class TopicConfigs {
       String key, String value, String unlimited, ToLongFunction<String> reader) {
     if (value.equals(unlimited)) {
       return NO_LIMIT;
-    }
-    if (value.equals(DEFAULT)) {
-      return 0;
     }
     try {
       long limit = reader.applyAsLong(value);

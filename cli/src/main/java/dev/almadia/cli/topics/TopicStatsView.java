@@ -2,6 +2,7 @@
 package dev.almadia.cli.topics;
 
 import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.v1.ListTopicsResponse;
@@ -66,7 +67,15 @@ final class TopicStatsView {
 
   /** Each JSON line has the form of the whole list, with one topic. */
   static void print(ListTopicsResponse listed, Output output) {
-    Table table = new Table("TOPIC", "PARTITIONS", "RECORDS", "SIZE", "IN/S", "OUT/S", "PROBLEM");
+    Table table =
+        new Table(
+            "TOPIC",
+            "PARTITIONS",
+            OffsetCounts.heading("RECORDS"),
+            "SIZE",
+            "IN/S",
+            "OUT/S",
+            "PROBLEM");
     List<ListTopicsResponse> lines = new ArrayList<>();
     for (Topic topic : listed.getTopicsList()) {
       ListTopicsResponse.Builder line = ListTopicsResponse.newBuilder().addTopics(topic);

@@ -12,6 +12,7 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.operations.WaitOptions;
 import dev.almadia.cli.schemas.SchemaHints;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
@@ -19,13 +20,13 @@ import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
-import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.ListTopicsResponse;
 import dev.almadia.v1.MirrorOrigin;
 import dev.almadia.v1.Partition;
 import dev.almadia.v1.QueueGroup;
 import dev.almadia.v1.RestoredTopic;
 import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.UpdateTopicRequest;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ import picocli.CommandLine.Spec;
       TopicsCommand.Alter.class,
       ExportCommand.class,
       TrimCommand.class,
-      TopicsCommand.Delete.class
+      DeleteCommand.class
     })
 @SuppressWarnings("unused") // Read by picocli.
 public final class TopicsCommand {
@@ -100,6 +101,7 @@ public final class TopicsCommand {
       if (stats || sort != null) {
         TopicStatsView.print(
             TopicStatsView.sorted(admin.monitoring().topics(filter), sort), output());
+        console.hint(OffsetCounts.LEGEND);
         return ExitCode.OK;
       }
       List<Topic> topics = admin.listTopics(filter);
@@ -140,18 +142,6 @@ public final class TopicsCommand {
         description = "Number of partitions (default 1)")
     private int partitions = 1;
 
-    @Spec private CommandSpec spec;
-
-    @Option(
-        names = "--restore-from",
-        paramLabel = "SOURCE",
-        description =
-            "Start with the uploaded records, partitions and settings of a topic, even a deleted one: NAME, NAME@TOPIC_ID or CLUSTER_ID/NAME; CLUSTER_ID/@GROUP for one partition's folder; NAME:N for a partition before its restore in place. Exit code 7 if records may be lacking")
-    private @Nullable String source;
-
-    @Option(names = "--history", paramLabel = "N", description = RestoredTopics.HISTORY_HELP)
-    private @Nullable Integer history;
-
     @Option(
         names = {"-r", "--replication-factor"},
         paramLabel = "N",
@@ -172,6 +162,23 @@ public final class TopicsCommand {
         description = "Only check, create nothing")
     private boolean validateOnly;
 
+    @Option(
+        names = "--if-not-exists",
+        description = "Succeed also if the topic exists, and leave it as it is")
+    private boolean ifNotExists;
+
+    @Spec private CommandSpec spec;
+
+    @Option(
+        names = "--restore-from",
+        paramLabel = "SOURCE",
+        description =
+            "Start with the uploaded records, partitions and settings of a topic, even a deleted one: NAME, NAME@TOPIC_ID or CLUSTER_ID/NAME; CLUSTER_ID/@GROUP for one partition's folder; NAME:N for a partition before its restore in place. Exit code 7 if records may be lacking")
+    private @Nullable String source;
+
+    @Option(names = "--history", paramLabel = "N", description = RestoredTopics.HISTORY_HELP)
+    private @Nullable Integer history;
+
     @Override
     public Integer call() throws InterruptedException {
       if (history != null) {
@@ -180,32 +187,50 @@ public final class TopicsCommand {
           throw CliException.usage("--history needs --restore-from");
         }
       }
-      CreateTopicRequest request =
-          CreateTopicRequest.newBuilder()
-              .setTopic(
-                  Topic.newBuilder()
-                      .setTopic(topic)
-                      .setPartitions(
-                          source == null
-                                  || spec.commandLine().getParseResult().hasMatchedOption("-p")
-                              ? partitions
-                              : 0)
-                      .setReplicationFactor(replicationFactor)
-                      .setConfig(TopicConfigs.parse(config))
-                      .putAllLabels(labels))
-              .setRestoreHistory(history == null ? 0 : history)
-              .setValidateOnly(validateOnly)
-              .build();
-      try (AlmadiaClient client = global.connect()) {
-        if (source != null) {
-          return restore(client.admin(), request.toBuilder().setRestoreFrom(source).build());
-        }
-        Topic created = client.admin().createTopic(request);
-        output().one(created, table(List.of(created)));
-        NoBackup.warn(client.admin(), created, console);
-        new SchemaHints(client, console).warnOfSettings(created, config.keySet());
-        FeatureWarnings.ofSettings(created, config.keySet(), console);
+      if (source != null) {
+        // Kafka's names depend on the topic's other settings, which only the object store knows.
+        TopicConfig unused = TopicConfigs.parse(config);
       }
+      ConfigEdit edit = new ConfigEdit(config);
+      try (AlmadiaClient client = global.connect()) {
+        CreateTopicRequest request = request(client.admin(), edit);
+        try {
+          return source == null
+              ? create(client, request, edit)
+              : restore(client.admin(), request.toBuilder().setRestoreFrom(source).build());
+        } catch (AlmadiaException e) {
+          if (!ifNotExists || !e.reason().equals("TOPIC_EXISTS")) {
+            throw e;
+          }
+          Topic found = client.admin().getTopic(topic);
+          output().one(found, table(List.of(found)));
+          console.say("topic '" + topic + "' exists, and keeps its partitions and settings");
+          return ExitCode.OK;
+        }
+      }
+    }
+
+    private CreateTopicRequest request(Admin admin, ConfigEdit edit) {
+      boolean setsPartitions =
+          source == null || spec.commandLine().getParseResult().hasMatchedOption("-p");
+      return CreateTopicRequest.newBuilder()
+          .setTopic(
+              edit.resolve(admin, Topic.newBuilder().setTopic(topic).build())
+                  .setPartitions(setsPartitions ? partitions : 0)
+                  .setReplicationFactor(replicationFactor)
+                  .putAllLabels(labels))
+          .setRestoreHistory(history == null ? 0 : history)
+          .setValidateOnly(validateOnly)
+          .build();
+    }
+
+    private int create(AlmadiaClient client, CreateTopicRequest request, ConfigEdit edit) {
+      Topic created = client.admin().createTopic(request);
+      output().one(created, table(List.of(created)));
+      edit.explain(console);
+      NoBackup.warn(client.admin(), created, console);
+      new SchemaHints(client, console).warnOfSettings(created, edit.keys());
+      FeatureWarnings.ofSettings(created, edit.keys(), console);
       console.say(
           validateOnly
               ? "valid; nothing was created"
@@ -258,8 +283,14 @@ public final class TopicsCommand {
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic;
 
+    @Mixin private IfExistsOption ifExists;
+
     @Override
     protected int run(Admin admin) {
+      return ifExists.attempt(topic, console, () -> describe(admin)).orElse(ExitCode.OK);
+    }
+
+    private int describe(Admin admin) {
       Topic found = admin.getTopic(topic);
       Table table =
           new Table("FIELD", "VALUE")
@@ -313,15 +344,13 @@ public final class TopicsCommand {
       long bytes = partitions.stream().mapToLong(Partition::getLogBytes).sum();
       long records =
           partitions.stream().mapToLong(p -> p.getHighWatermark() - p.getLogStartOffset()).sum();
-      boolean hasGaps = partitions.stream().anyMatch(p -> p.getCompactedBefore() > 0);
       long uploaded = partitions.stream().mapToLong(Partition::getUploadedBytes).sum();
       long local =
           Math.max(0, bytes - uploaded)
               + partitions.stream().mapToLong(Partition::getUploadedLocalBytes).sum();
       table.row(
           "size",
-          (hasGaps ? "up to " : "")
-              + Units.records(records)
+          OffsetCounts.records(records)
               + ", "
               + Units.bytes(bytes)
               + (uploaded == 0 ? " on each replica" : ""));
@@ -401,8 +430,14 @@ public final class TopicsCommand {
         description = "Only check and print the plan, change nothing")
     private boolean validateOnly;
 
+    @Mixin private IfExistsOption ifExists;
+
     @Override
     public Integer call() {
+      return ifExists.attempt(topic, console, this::alter).orElse(ExitCode.OK);
+    }
+
+    private int alter() {
       boolean isPlain = config.isEmpty() && labels.isEmpty() && removeLabels.isEmpty();
       if (partitions != null) {
         if (!isPlain || replicationFactor != null) {
@@ -428,22 +463,29 @@ public final class TopicsCommand {
             "nothing to change; give --config KEY=VALUE, --label KEY=VALUE, --remove-label KEY,"
                 + " --partitions N or --replication-factor N");
       }
-      Topic.Builder changed =
-          Topic.newBuilder().setTopic(topic).setConfig(TopicConfigs.parse(config));
-      FieldMask.Builder mask = FieldMask.newBuilder();
-      config.keySet().forEach(key -> mask.addPaths(TopicConfigs.field(key)));
-      UpdateTopicRequest.Builder request = UpdateTopicRequest.newBuilder();
+      return update(new ConfigEdit(config));
+    }
+
+    private int update(ConfigEdit edit) {
       try (AlmadiaClient client = global.connect()) {
-        if (!labels.isEmpty() || !removeLabels.isEmpty()) {
+        boolean setsLabels = !labels.isEmpty() || !removeLabels.isEmpty() || edit.hasKafkaConfigs();
+        Topic now =
+            setsLabels
+                ? client.admin().getTopic(topic)
+                : Topic.newBuilder().setTopic(topic).build();
+        Topic.Builder changed = edit.resolve(client.admin(), now).putAllLabels(labels);
+        removeLabels.forEach(changed::removeLabels);
+        edit.explain(console);
+        FieldMask.Builder mask = FieldMask.newBuilder();
+        edit.keys().forEach(key -> mask.addPaths(TopicConfigs.field(key)));
+        UpdateTopicRequest.Builder request = UpdateTopicRequest.newBuilder();
+        if (setsLabels) {
           // Labels are replaced as a whole, so only if nobody changed them in between.
-          Topic now = client.admin().getTopic(topic);
-          changed.putAllLabels(now.getLabelsMap()).putAllLabels(labels);
-          removeLabels.forEach(changed::removeLabels);
           mask.addPaths("labels");
           request.setEtag(now.getEtag());
         }
         request.setTopic(changed).setUpdateMask(mask).setValidateOnly(validateOnly);
-        if (config.keySet().stream().anyMatch(TopicConfigs::isRetention)) {
+        if (edit.keys().stream().anyMatch(TopicConfigs::isRetention)) {
           RetentionChange change = new RetentionChange(console, global);
           if (validateOnly) {
             change.preview(client.admin(), request.build());
@@ -461,11 +503,11 @@ public final class TopicsCommand {
         }
         Topic updated = client.admin().updateTopic(request.build());
         output().one(updated, table(List.of(updated)));
-        if (config.containsKey(TopicConfigs.TIERING)) {
+        if (edit.keys().contains(TopicConfigs.TIERING)) {
           NoBackup.warn(client.admin(), updated, console);
         }
-        new SchemaHints(client, console).warnOfSettings(updated, config.keySet());
-        FeatureWarnings.ofSettings(updated, config.keySet(), console);
+        new SchemaHints(client, console).warnOfSettings(updated, edit.keys());
+        FeatureWarnings.ofSettings(updated, edit.keys(), console);
         if (TopicConfigs.isCompacted(changed.getConfig())) {
           FeatureWarnings.ofGaps(updated, console);
         }
@@ -496,62 +538,6 @@ public final class TopicsCommand {
         output().one(grown, table(List.of(grown)));
       }
       return ExitCode.OK;
-    }
-  }
-
-  @Command(
-      name = "delete",
-      description = "Delete a topic and all its records.",
-      footer = {"  almadia topics delete orders --yes", ""})
-  static final class Delete extends ClientCommand {
-    @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
-    private String topic;
-
-    @Option(names = "--yes", description = "Do not ask for confirmation")
-    private boolean yes;
-
-    @Option(
-        names = {"--dry-run", "--validate-only"},
-        description = "Only check, delete nothing")
-    private boolean validateOnly;
-
-    @Override
-    public Integer call() {
-      try (AlmadiaClient client = global.connect()) {
-        if (!yes && !validateOnly) {
-          confirm(client);
-        }
-        client
-            .admin()
-            .deleteTopic(
-                DeleteTopicRequest.newBuilder()
-                    .setTopic(topic)
-                    .setValidateOnly(validateOnly)
-                    .build());
-        console.say(
-            validateOnly
-                ? "valid; nothing was deleted" + AffectedQueues.describe(client.admin(), topic)
-                : "deleted");
-      }
-      return ExitCode.OK;
-    }
-
-    private void confirm(AlmadiaClient client) {
-      String needs = "deleting topic '" + topic + "' and all its records needs --yes";
-      if (!console.inIsTerminal()) {
-        throw CliException.usage(needs);
-      }
-      Topic found = client.admin().getTopic(topic);
-      Confirmation.ask(
-          console,
-          "This deletes topic '"
-              + topic
-              + "' with "
-              + Units.count(found.getPartitions(), "partition")
-              + " and all records."
-              + AffectedQueues.describe(client.admin(), topic),
-          topic,
-          needs);
     }
   }
 

@@ -9,6 +9,7 @@ import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.PartitionName;
 import dev.almadia.cli.text.Json;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
@@ -75,13 +76,13 @@ final class TrimCommand extends AdminCommand {
     Map<PartitionName, Long> ends = until.all ? ends(admin) : end(until.beforeOffset);
     if (dryRun) {
       long records = trim(admin, ends, true);
-      console.say("would remove " + Units.records(records) + "; nothing was removed");
+      console.say("would remove " + OffsetCounts.records(records) + "; nothing was removed");
       return ExitCode.OK;
     }
     if (!yes) {
       confirm(admin, ends);
     }
-    console.say("removed " + Units.records(trim(admin, ends, false)));
+    console.say("removed " + OffsetCounts.records(trim(admin, ends, false)));
     return ExitCode.OK;
   }
 
@@ -118,7 +119,7 @@ final class TrimCommand extends AdminCommand {
     for (Map.Entry<PartitionName, Long> end : ends.entrySet()) {
       records += admin.trimPartition(request(end, true)).getRemovedRecords();
     }
-    String what = Units.records(records) + " of " + target;
+    String what = OffsetCounts.records(records) + " of " + target;
     if (records > 0) {
       Confirmation.ask(
           console, "This removes " + what + ".", target, "removing " + what + " needs --yes");
@@ -137,7 +138,7 @@ final class TrimCommand extends AdminCommand {
 
   /** Returns how many records went, or would. */
   private long trim(Admin admin, Map<PartitionName, Long> ends, boolean validateOnly) {
-    Table table = new Table("PARTITION", "LOG START", "RECORDS", "SIZE");
+    Table table = new Table("PARTITION", "LOG START", OffsetCounts.heading("RECORDS"), "SIZE");
     JsonArray tree = new JsonArray();
     long records = 0;
     for (Map.Entry<PartitionName, Long> end : ends.entrySet()) {

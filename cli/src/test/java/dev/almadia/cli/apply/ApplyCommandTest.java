@@ -97,7 +97,7 @@ class ApplyCommandTest {
     List<Topic> before = topics("lossy");
 
     Cli.Run shorter = apply("lossy: {config: {retention.records: 1}}", "");
-    assertThat(shorter.out()).contains("unlimited -> 1; removes 2 records");
+    assertThat(shorter.out()).contains("unlimited -> 1; removes up to 2 records");
     assertThat(shorter.err()).contains("needs --yes");
     assertThat(apply("lossy: {replication-factor: 2}", "").err()).contains("needs --yes");
     assertThat(topics("lossy")).isEqualTo(before);

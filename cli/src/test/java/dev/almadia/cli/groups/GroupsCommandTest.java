@@ -119,14 +119,14 @@ class GroupsCommandTest {
     assertThat(run.out())
         .isEqualTo(
             """
-            TOPIC     PARTITIONS  UNOWNED  LAG  SIZE       OLDEST   LOST  NOT REACHED
-            orders          1000        0  559  559.0 KiB  1 m 0 s     0            0
-            payments           1        0    0  0 B        -           0            1
+            TOPIC     PARTITIONS  UNOWNED  LAG≤  SIZE       OLDEST   LOST≤  NOT REACHED
+            orders          1000        0   559  559.0 KiB  1 m 0 s      0            0
+            payments           1        0     0  0 B        -            0            1
 
-            PARTITION   COMMITTED  END  LAG  SIZE      OLDEST   LOST  MEMBER  WAITS
-            payments/0          5    -    -  -         -           -  m0      NO_LEADER
-            orders/7          100  160   60  60.0 KiB  1 m 0 s     0  m1      -
-            orders/1          100  101    1  1.0 KiB   1 s         0  m1      -
+            PARTITION   COMMITTED  END  LAG≤  SIZE      OLDEST   LOST≤  MEMBER  WAITS
+            payments/0          5    -     -  -         -            -  m0      NO_LEADER
+            orders/7          100  160    60  60.0 KiB  1 m 0 s      0  m1      -
+            orders/1          100  101     1  1.0 KiB   1 s          0  m1      -
             """);
     assertThat(run.err()).contains("member m1 holds records and has not committed");
     assertThat(cli.run("groups lag billing --all").succeeds().out().lines()).hasSize(1_006);
@@ -140,7 +140,7 @@ class GroupsCommandTest {
     cli.run("groups lag billing --fail-above 20").succeeds();
     Cli.Run behind = cli.run("groups lag billing --fail-above 19");
     assertThat(behind.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
-    assertThat(behind.err()).contains("20 records behind");
+    assertThat(behind.err()).contains("up to 20 records behind");
   }
 
   @Test
@@ -154,14 +154,14 @@ class GroupsCommandTest {
             state        stable
             coordinator  broker 3
             created      2025-11-24T16:00:00Z
-            behind       20 records, 20.0 KiB
+            behind       up to 20 records, 20.0 KiB
 
             MEMBER  NAME    STATE      BROKER  ZONE  PARTITIONS  READS   SINCE
             m0      host-1  connected       2     -           2  orders  2025-11-24T16:00:00Z
             m1      host-1  stalled         2     -           2  orders  2025-11-24T16:00:00Z
 
-            TOPIC   PARTITIONS  UNOWNED  LAG  SIZE      OLDEST  LOST  NOT REACHED
-            orders           1        0   20  20.0 KiB  20 s       0            0
+            TOPIC   PARTITIONS  UNOWNED  LAG≤  SIZE      OLDEST  LOST≤  NOT REACHED
+            orders           1        0    20  20.0 KiB  20 s        0            0
             """);
     cli.run("groups describe biling")
         .refuses(ExitCode.NOT_FOUND, "did you mean 'billing'", "GROUP_NOT_FOUND");
@@ -190,9 +190,9 @@ class GroupsCommandTest {
     assertThat(dry.out())
         .isEqualTo(
             """
-            PARTITION  FROM  TO  SKIPPED  REPLAYED
-            orders/0    100  40        0        60
-            orders/1     90  40        0        50
+            PARTITION  FROM  TO  SKIPPED≤  REPLAYED≤
+            orders/0    100  40         0         60
+            orders/1     90  40         0         50
             """);
     assertThat(dry.err()).contains("nothing was changed");
     assertThat(groups.orders).hasSize(1);
@@ -213,7 +213,33 @@ class GroupsCommandTest {
     change(0, 100, 90);
     groups.isDoneBefore = true;
     assertThat(cli.run("groups seek billing --shift -10").succeeds().out())
-        .contains("orders/0    100  90        0        10");
+        .contains("orders/0    100  90         0         10");
+  }
+
+  @Test
+  void seekSaysThatItCreatesAGroupAndNeverAsks() {
+    cli.inIsTerminal = true;
+    assertThat(cli.run("group seek biling orders --to start").succeeds().err())
+        .contains("does not exist", "did you mean 'billing'?", "groups delete biling");
+    assertThat(lastReset().getValidateOnly()).isFalse();
+
+    groups.groups.put("billing", billing().build());
+    assertThat(cli.run("groups seek billing orders --to start").succeeds().err()).isEmpty();
+  }
+
+  @Test
+  void seekWithNoCreateRefusesAMissingGroup() {
+    cli.run("groups seek biling orders --to start --no-create")
+        .refuses(ExitCode.NOT_FOUND, "did you mean 'billing'");
+    assertThat(lastReset().getValidateOnly()).isTrue();
+  }
+
+  @Test
+  void kafkasDatetimeIsInUtc() {
+    cli.run("groups reset-offsets --group g --all-topics --to-datetime 1970-01-01T00:01:00.500")
+        .succeeds();
+    assertThat(lastReset().getPosition().getTimestampMs()).isEqualTo(60_500);
+    cli.run("groups seek g orders --all-topics --to end").refuses(ExitCode.USAGE, "either");
   }
 
   @Test
@@ -221,13 +247,13 @@ class GroupsCommandTest {
     change(0, 40, 100);
     Cli.Run refused = cli.run("groups seek billing --to end");
     assertThat(refused.exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(refused.err()).contains("this skips 60 records and needs --yes");
+    assertThat(refused.err()).contains("this skips up to 60 records and needs --yes");
     assertThat(groups.orders).hasSize(1);
 
     cli.inIsTerminal = true;
     cli.input = "billing\n";
     assertThat(cli.run("groups seek billing --to end").succeeds().err())
-        .contains("will never see 60 records");
+        .contains("will never see up to 60 records");
     assertThat(lastReset().getValidateOnly()).isFalse();
     cli.run("groups seek billing --to end --yes").succeeds();
   }
@@ -240,8 +266,8 @@ class GroupsCommandTest {
     assertThat(cli.run("groups seek billing --shift -5 --dry-run").succeeds().out())
         .isEqualTo(
             """
-            TOPIC   PARTITIONS  SKIPPED  REPLAYED
-            orders         500        0     2,500
+            TOPIC   PARTITIONS  SKIPPED≤  REPLAYED≤
+            orders         500         0      2,500
             """);
     assertThat(cli.run("groups seek billing --shift -5 --dry-run --all").succeeds().out().lines())
         .hasSize(501);

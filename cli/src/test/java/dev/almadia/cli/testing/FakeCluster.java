@@ -247,9 +247,12 @@ public final class FakeCluster implements AutoCloseable {
 
     @Override
     public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> out) {
-      if (topics.remove(request.getTopic()) == null) {
+      if (!topics.containsKey(request.getTopic())) {
         out.onError(noTopic(request.getTopic()));
         return;
+      }
+      if (!request.getValidateOnly()) {
+        topics.remove(request.getTopic());
       }
       answer(out, DeleteTopicResponse.getDefaultInstance());
     }

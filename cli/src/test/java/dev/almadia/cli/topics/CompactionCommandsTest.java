@@ -8,7 +8,9 @@ import com.google.gson.JsonObject;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.RealCluster;
+import dev.almadia.client.Admin;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -66,9 +68,56 @@ class CompactionCommandsTest {
     assertThat(out("partitions verify prices")).containsPattern("0 +yes");
     assertThat(out("partitions describe prices 0"))
         .contains("in 1 segment; compacted before offset 6");
+    assertThat(out("topics list --stats --filter prices")).contains("RECORDS≤");
     assertThat(out("topics describe prices"))
         .contains("up to 6 records")
         .containsPattern("retention.time +forever");
+  }
+
+  @Test
+  void kafkasCompactPolicyRemovesNothingByTimeOrSize() {
+    Cli.Run created =
+        run(
+            "topics create table --set cleanup.policy=compact --set retention.ms=86400000 --set retention.bytes=2097152 --set min.insync.replicas=2");
+    assertThat(created.succeeds().err())
+        .contains("compaction=on", "retention.ms has no effect", "min.insync.replicas is only");
+    assertThat(out("topics describe table"))
+        .containsPattern("retention.time +forever")
+        .containsPattern("retention.bytes +unlimited");
+
+    out("topics alter table --set cleanup.policy=compact,delete -y");
+    assertThat(out("topics describe table"))
+        .containsPattern("retention.time +1d")
+        .containsPattern("retention.bytes +2097152");
+  }
+
+  @Test
+  void kafkasNamesNeedTheSameConfirmationAsOurs() {
+    out("topics create asked");
+    produce("asked", "a=1").succeeds();
+    String alter = "topics alter asked --set cleanup.policy=compact,delete";
+    assertThat(run(alter).err()).contains("needs --yes");
+    out(alter + " -y");
+    assertThat(out("topics describe asked"))
+        .containsPattern("retention.time +7d")
+        .containsPattern("compaction +on");
+    run("topics alter asked --set retention.ms=soon").refuses(ExitCode.USAGE, "retention.ms");
+  }
+
+  @Test
+  void defaultResetsEachSetting() {
+    out("topics create usual");
+    out(
+        "topics create reset --set max.batch.bytes=2MiB --set durability=buffered --set compression=lz4 --set dedup.window=1h --set retention.bytes=1TiB"
+            + AT_ONCE);
+    out(
+        "topics alter reset -y"
+            + TopicConfigs.KEYS.stream()
+                .filter(key -> !key.equals(TopicConfigs.RETENTION_GROUP))
+                .map(key -> " --set " + key + "=default")
+                .collect(Collectors.joining()));
+    Admin admin = CLUSTER.client().admin();
+    assertThat(admin.getTopic("reset").getConfig()).isEqualTo(admin.getTopic("usual").getConfig());
   }
 
   @Test

@@ -78,7 +78,7 @@ class RetentionCommandTest {
 
     assertThat(dry.out()).containsPattern("2 +5000 +1200 +3.0 MiB");
     assertThat(dry.err())
-        .isEqualTo("removes 1,200 records (3.0 MiB) of 1 partition; nothing was changed\n");
+        .isEqualTo("removes up to 1,200 records (3.0 MiB) of 1 partition; nothing was changed\n");
     assertThat(timeMs()).isZero();
     String json = cli.run("topics alter orders --set retention.time=1h --dry-run -o json").out();
     assertThat(
@@ -94,12 +94,12 @@ class RetentionCommandTest {
   void recordsGoOnlyIfSomebodySaysSo() {
     cluster.impact = SOME;
     cli.run("topics alter orders --config retention.time=1h")
-        .refuses(ExitCode.USAGE, "removes 1,200 records", "needs --yes");
+        .refuses(ExitCode.USAGE, "removes up to 1,200 records", "needs --yes");
     cli.inIsTerminal = true;
     cli.input = "no\n";
     Cli.Run unsure = cli.run("topics alter orders --config retention.time=1h");
     assertThat(unsure.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(unsure.err()).contains("5000", "removes 1,200 records", "nothing was done");
+    assertThat(unsure.err()).contains("5000", "removes up to 1,200 records", "nothing was done");
     assertThat(timeMs()).isZero();
 
     cli.input = "orders\n";
@@ -120,13 +120,13 @@ class RetentionCommandTest {
   void aPartitionIsTrimmedBeforeAnOffset() {
     Cli.Run dry = cli.run("topics trim orders/1 --before-offset 40 --dry-run").succeeds();
     assertThat(dry.out()).containsPattern("orders/1 +40 +40 +40.0 KiB");
-    assertThat(dry.err()).isEqualTo("would remove 40 records; nothing was removed\n");
+    assertThat(dry.err()).isEqualTo("would remove up to 40 records; nothing was removed\n");
     assertThat(cluster.starts).isEmpty();
     cli.run("topics trim orders/1 --before-offset 40")
-        .refuses(ExitCode.USAGE, "removing 40 records of orders/1 needs --yes");
+        .refuses(ExitCode.USAGE, "removing up to 40 records of orders/1 needs --yes");
 
     assertThat(cli.run("topics trim orders/1 --before-offset 40 --yes").succeeds().err())
-        .isEqualTo("removed 40 records\n");
+        .isEqualTo("removed up to 40 records\n");
 
     assertThat(cluster.starts).containsOnlyKeys("orders/1").containsValue(40L);
     cli.run("topics trim orders/1 --before-offset 40").succeeds();

@@ -149,7 +149,8 @@ class TopicGrowthTest {
     String alter = "topics alter plan --partitions ";
 
     assertThat(run(alter + "4 --dry-run").succeeds().err())
-        .contains("50% of the keys move", "'slow' has not read 30 records", "--wait-for-groups");
+        .contains(
+            "50% of the keys move", "'slow' has not read up to 30 records", "--wait-for-groups");
     assertThat(run(alter + "4").exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(run(alter + "4 --yes --wait-for-groups --wait-at-most 1ms").exitCode())
         .isEqualTo(ExitCode.UNAVAILABLE);

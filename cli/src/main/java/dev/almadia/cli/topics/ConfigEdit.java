@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.topics;
+
+import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
+import dev.almadia.client.Admin;
+import dev.almadia.kafka.admin.KafkaTopicConfigs;
+import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicConfig;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * What {@code --config} asks for, in our names and in Kafka's. Where both set a setting, ours wins.
+ */
+final class ConfigEdit {
+  private final Map<String, String> kafka = new LinkedHashMap<>();
+  private final Set<String> keys;
+  private final TopicConfig.Builder settings;
+  private final List<String> notes = new ArrayList<>();
+
+  /** Refuses unknown names and wrong values of our own settings, without a broker. */
+  ConfigEdit(Map<String, String> typed) {
+    // Both have retention.bytes. Beside cleanup.policy=compact it must remove nothing, as in Kafka.
+    boolean hasKafkaNames = !TopicConfigs.KEYS.containsAll(typed.keySet());
+    String kafkaNumber = hasKafkaNames ? "-?[0-9]+" : "-[12]";
+    Map<String, String> own = new LinkedHashMap<>();
+    typed.forEach(
+        (key, value) -> {
+          boolean isKafkas =
+              (!TopicConfigs.KEYS.contains(key) || value.matches(kafkaNumber))
+                  && KafkaTopicConfigs.isKnown(key);
+          (isKafkas ? kafka : own).put(key, value);
+        });
+    keys = new LinkedHashSet<>(own.keySet());
+    settings = TopicConfigs.parse(own).toBuilder();
+  }
+
+  boolean hasKafkaConfigs() {
+    return !kafka.isEmpty();
+  }
+
+  /** The settings that change. Those behind Kafka's names are known after {@link #resolve}. */
+  Set<String> keys() {
+    return keys;
+  }
+
+  /** Tells the user what became of Kafka's names. */
+  void explain(Console console) {
+    notes.forEach(console::say);
+  }
+
+  /** Returns a topic with the changed settings, and with all labels. Call it once. */
+  Topic.Builder resolve(Admin admin, Topic now) {
+    Topic after = hasKafkaConfigs() ? translate(admin, now) : now;
+    return Topic.newBuilder()
+        .setTopic(now.getTopic())
+        .setConfig(settings)
+        .putAllLabels(after.getLabelsMap());
+  }
+
+  private Topic translate(Admin admin, Topic now) {
+    Topic.Builder before = now.toBuilder();
+    keys.forEach(key -> TopicConfigs.copy(key, settings.build(), before.getConfigBuilder()));
+    long batchBytesMax = admin.serverInfo().getLimits().getMaxBatchBytes();
+    Topic after;
+    try {
+      after = KafkaTopicConfigs.apply(before.build(), kafka, batchBytesMax);
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage("--config: " + e.getMessage());
+    }
+    TopicConfig from = before.getConfig();
+    TopicConfig to = after.getConfig();
+    boolean namesTime =
+        kafka.containsKey("retention.ms")
+            || (TopicConfigs.isCompacted(to) && !TopicConfigs.isCompacted(from));
+    List<String> changes = new ArrayList<>();
+    for (String key : TopicConfigs.KEYS) {
+      // Unless the request names it, the start of compaction lifts the time that compact,delete
+      // keeps.
+      boolean isNeeded =
+          !TopicConfigs.isSame(key, from, to)
+              || (namesTime && key.equals(TopicConfigs.RETENTION_TIME));
+      if (isNeeded && keys.add(key)) {
+        TopicConfigs.copy(key, to, settings);
+        changes.add(key + "=" + TopicConfigs.value(to, key));
+      }
+    }
+    addNotes(changes, after);
+    return after;
+  }
+
+  private void addNotes(List<String> changes, Topic after) {
+    notes.add(
+        "Kafka's configs "
+            + (changes.isEmpty() ? "change no setting" : "mean " + String.join(", ", changes)));
+    boolean deletes = after.getLabelsOrDefault("kafka.cleanup.policy", "delete").contains("delete");
+    for (String name : kafka.keySet()) {
+      if (!KafkaTopicConfigs.hasEffect(name)) {
+        notes.add(name + " is only kept as a label, and has no effect");
+      } else if (TopicConfigs.isRetention(name) && !deletes) {
+        notes.add(name + " has no effect without cleanup.policy=compact,delete, as in Kafka");
+      }
+    }
+  }
+}
