@@ -24,8 +24,8 @@ import picocli.CommandLine.Mixin;
 final class ClusterNames {
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(2);
 
-  /** Credentials are read outside a call's timeout, and may come from a pipe or an issuer. */
-  private static final Duration SETUP_MAX = Duration.ofSeconds(3);
+  /** For loading classes on a busy machine, and for credentials from a pipe or an issuer. */
+  private static final Duration SETUP_MAX = Duration.ofSeconds(8);
 
   private final Console console;
   private final List<String> options;
