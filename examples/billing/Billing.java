@@ -25,6 +25,7 @@ import java.util.function.Supplier;
  */
 public final class Billing {
   private static final int ORDERS = 100;
+  private static final int OPEN_ORDERS_MAX = 25;
   private static final Duration ORDER_INTERVAL = Duration.ofMillis(200);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
   private static final Duration RETRY_TIME = Duration.ofMinutes(2);
@@ -65,7 +66,7 @@ public final class Billing {
     System.exit(exitCode);
   }
 
-  /** Each order has its own thread, as a request in a web server has. */
+  /** Each order has its own thread, as a request in a web server has. A backlog holds up new ones. */
   private static List<String> takeOrders(Consumer<Record> charger) throws InterruptedException {
     var threads = Executors.newCachedThreadPool();
     List<String> orders = new ArrayList<>();
@@ -75,6 +76,9 @@ public final class Billing {
       Record charge = Record.newBuilder().setValue(ByteString.copyFromUtf8(order)).build();
       orders.add(order);
       requests.add(CompletableFuture.runAsync(() -> charger.accept(charge), threads));
+      if (number >= OPEN_ORDERS_MAX) {
+        requests.get(number - OPEN_ORDERS_MAX).join();
+      }
       Thread.sleep(ORDER_INTERVAL.toMillis());
     }
     threads.shutdown();

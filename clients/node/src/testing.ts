@@ -21,6 +21,7 @@ export interface DevCluster extends DevBroker {
   isolate(broker: number): Promise<void>;
   /** Cuts the links between two sets of brokers. */
   split(one: number[], other: number[]): Promise<void>;
+  /** Delays all that it sends. */
   delay(broker: number, delayMs: number): Promise<void>;
   /** Clients' writes through it take effect, and their answers are dropped. */
   loseAnswers(broker: number): Promise<void>;
@@ -32,7 +33,7 @@ export interface DevCluster extends DevBroker {
   /** Freezes its process. Its connections stay open. */
   pause(broker: number): Promise<void>;
   resume(broker: number): Promise<void>;
-  /** Resolves when all running brokers are ready, and every partition has a leader. */
+  /** Resolves when the brokers that reach a majority are ready, and every partition has a leader. */
   wait(): Promise<void>;
   /** Ends all faults, and resolves when the cluster is whole. */
   recover(): Promise<void>;

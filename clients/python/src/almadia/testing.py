@@ -54,6 +54,7 @@ class DevCluster(_Brokers):
         self._launcher.ask(f"split {','.join(map(str, one))} {','.join(map(str, other))}")
 
     def delay(self, broker: int, seconds: float) -> None:
+        """Delays all that it sends."""
         self._launcher.ask(f"delay {broker} {math.ceil(seconds_of('seconds', seconds) * 1000)}ms")
 
     def lose_answers(self, broker: int) -> None:
@@ -79,7 +80,7 @@ class DevCluster(_Brokers):
         self._launcher.ask(f"resume {broker}")
 
     def wait(self) -> None:
-        """Waits until all running brokers are ready, and every partition has a leader."""
+        """Waits until the brokers that reach a majority are ready, and every partition has a leader."""
         self._launcher.ask("wait")
 
     def recover(self) -> None:
