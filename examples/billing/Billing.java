@@ -2,6 +2,7 @@
 import com.google.protobuf.ByteString;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.Outcome;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.Record;
@@ -46,7 +47,15 @@ public final class Billing {
 
   /** The fix: the idempotent producer numbers its records, so the broker recognizes a resend. */
   private void chargeFixed(Record charge) {
-    client.send(ledger, charge).join();
+    retrying(
+        () -> {
+          try {
+            return client.send(ledger, charge).join();
+          } catch (CompletionException e) {
+            // If the producer gives up, only a charge that was certainly not stored is sent anew.
+            throw e.getCause() instanceof AlmadiaException cause && cause.outcome() == Outcome.NOT_APPLIED ? cause : e;
+          }
+        });
   }
 
   public static void main(String[] args) throws InterruptedException {
