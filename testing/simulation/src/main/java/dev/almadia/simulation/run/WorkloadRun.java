@@ -150,8 +150,15 @@ public final class WorkloadRun {
   }
 
   private void addResenders(Resenders resenders) {
-    for (int i = 0; i < resenders.numbered(); i++) {
-      clients.add(numbered(options.resenderPauseMillis(resenders.numbered())));
+    if (resenders.numbered() > 0) {
+      long pauseMillis = options.resenderPauseMillis(resenders.numbered() + 1);
+      for (int i = 0; i < resenders.numbered(); i++) {
+        clients.add(numbered(pauseMillis));
+      }
+      // One more producer always follows the API guide.
+      clients.add(
+          new OpenedProducerClient(
+              world.newCaller(), OpenedProducerClient.Style.recipe(pauseMillis)));
     }
     for (int i = 0; i < resenders.identified(); i++) {
       clients.add(identified(options.resenderPauseMillis(resenders.identified())));
@@ -168,16 +175,13 @@ public final class WorkloadRun {
   }
 
   private WorkloadClient numbered(long pauseMillis) {
-    return switch (random.below(5)) {
+    return switch (random.below(4)) {
       case 0 ->
           new IdempotentUnaryClient(
               world.newCaller(), IdempotentUnaryClient.Style.draw(random, pauseMillis));
       case 1 ->
           new OpenedProducerClient(
               world.newCaller(), OpenedProducerClient.Style.draw(random, pauseMillis));
-      case 2 ->
-          new OpenedProducerClient(
-              world.newCaller(), OpenedProducerClient.Style.recipe(pauseMillis));
       default ->
           new IdempotentStreamClient(
               world.newCaller(), IdempotentStreamClient.Style.draw(random, pauseMillis));
