@@ -5,9 +5,14 @@ import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.HostAndPort;
 import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.QueueGroup;
 import dev.almadia.v1.Topic;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -26,6 +31,8 @@ final class ClusterNames {
 
   /** For loading classes on a busy machine, and for credentials from a pipe or an issuer. */
   private static final Duration SETUP_MAX = Duration.ofSeconds(8);
+
+  private static final int PROBE_MS = 200;
 
   private final Console console;
   private final List<String> options;
@@ -57,6 +64,16 @@ final class ClusterNames {
     return ask(admin -> admin.queues().list("", false).stream().map(QueueGroup::getGroup));
   }
 
+  /** The client would try such a broker again until its timeout. */
+  private static boolean refusesConnections(HostAndPort broker) {
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(broker.host(), broker.port()), PROBE_MS);
+      return false;
+    } catch (IOException e) {
+      return e instanceof ConnectException;
+    }
+  }
+
   private List<String> ask(Function<Admin, Stream<String>> call) {
     Connection connection = new Connection(console);
     try {
@@ -65,6 +82,10 @@ final class ClusterNames {
       FutureTask<List<String>> names =
           new FutureTask<>(
               () -> {
+                if (connection.global.addresses().stream()
+                    .allMatch(ClusterNames::refusesConnections)) {
+                  return List.of();
+                }
                 try (AlmadiaClient client = connection.global.connect(timeout)) {
                   return call.apply(client.admin()).toList();
                 }
