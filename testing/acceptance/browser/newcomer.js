@@ -65,7 +65,7 @@ async function seesAnOutageCalledSo(user) {
   for (const id of [2, 3]) tellDemo(`kill ${id}`);
   await user.sees('The cluster is down, or broker 1 is isolated');
   await user.sees('Broker 1 is cut off from brokers 2 and 3.');
-  await user.sees('METADATA_NO_LEADER');
+  await user.sees('METADATA_NO_LEADER', user.main.locator('.finding'));
   assert.match(await user.main.locator('.badge').first().innerText(), /NO_LEADER/);
   await user.inspect('outage');
   for (const id of [2, 3]) tellDemo(`start ${id}`);

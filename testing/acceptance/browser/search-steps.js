@@ -40,7 +40,8 @@ async function filtersSayWhatTheyCouldNotRead(user) {
     { value: '/wA=' },
   ]);
   const outcomes = {
-    'search=Müller': ['1 match in 3 records', 'only the bytes of 1 binary record'],
+    'search=Müller': ['1 match in 3 records', '"name":"Müller"', 'only the bytes of 1 binary record'],
+    'header=kind!=odd': ['Header takes only name=value'],
     'field=tipe = new': ['0 matches', 'No value so far has the field tipe'],
     'field=type <> new': ['The operators are'],
     'field=type != new': ['1 match in 3 records', '1 value that is not JSON'],

@@ -93,6 +93,15 @@ export function membersOf(json) {
  */
 export const unescaped = (text) => text.replace(/\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g, (each) => JSON.parse(`"${each}"`));
 
+/**
+ * Writes escaped letters and symbols beyond ASCII as themselves. The JSON means the same afterwards.
+ * @param {string} json
+ */
+export const withLetters = (json) =>
+  json.replace(/\\\\|(?:\\ud[89ab][\da-f]{2})?\\u(?!00[0-7])[\da-f]{4}/gi, (each) =>
+    /^[\p{L}\p{M}\p{S}]$/u.test(unescaped(each)) ? unescaped(each) : each,
+  );
+
 /** @param {string} json */
 function colorJson(json) {
   return json.split(/("[^"\\]*(?:\\.[^"\\]*)*":?|[\w.+-]+)/).map((part, index) => {

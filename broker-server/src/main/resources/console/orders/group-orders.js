@@ -2,7 +2,7 @@
 // Orders for consumer groups.
 
 import { call } from '../lib/api.js';
-import { formatCount, formatDuration, fromTimeInput, partitionName, plural, sumOf, toTimeInput } from '../lib/format.js';
+import { formatCount, formatDuration, fromTimeInput, partitionName, plural, sumOf, toTimeInput, upToRecords } from '../lib/format.js';
 import { hrefOf } from '../lib/router.js';
 import { serverInfo } from '../lib/session.js';
 import { almadiaLine } from '../lib/shell.js';
@@ -66,12 +66,9 @@ export function resetOffsets(group, topics) {
       const requestId = serverInfo.get().features?.includes('reset-request-ids')
         ? crypto.getRandomValues(new Uint32Array(4)).join('-')
         : '';
-      const replayed = plural(
-        sumOf(changes, (change) => change.replayedRecords),
-        'record',
-      );
+      const replayed = upToRecords(sumOf(changes, (change) => change.replayedRecords));
       return {
-        effect: `The group reads ${replayed} again and skips ${formatCount(sumOf(changes, (change) => change.skippedRecords))}.`,
+        effect: `The group reads ${replayed} again and skips ${upToRecords(sumOf(changes, (change) => change.skippedRecords))}.`,
         detail: changeTable(changes),
         command: almadiaLine('groups seek', [group, ...request.topics], { ...options, partition: request.partitions.join() }),
         run: () => call('GroupService/ResetOffsets', { ...request, requestId }).then(() => `Reset the offsets of ${group}.`),

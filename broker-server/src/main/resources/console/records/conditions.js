@@ -5,7 +5,7 @@ import { PATH, parsePath, QUOTED, unquoted } from './fields.js';
 
 /** @typedef {{path: FieldPath, holds: (values: string[]) => boolean}} Condition */
 
-const CONDITION = new RegExp(String.raw`(${PATH})\s*([=!<>]=|[=<>~])\s*(${QUOTED}|.+?)(?:\s+(and|or)\s+|$)`, 'giuy');
+const CONDITION = new RegExp(String.raw`(${PATH})\s*([=!<>~]+)\s*(${QUOTED}|.+?)(?:\s+(and|or)\s+|$)`, 'giuy');
 const WHOLLY_QUOTED = new RegExp(`^(?:${QUOTED})$`);
 const NEEDS_QUOTES = /[=!<>~&|*,;"()[\]{}]|^'|^(and|or|not)\s|\s(and|or)$/i;
 const NUMBER = /^(-?(?:0|[1-9]\d*))(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
@@ -49,6 +49,7 @@ function timeMs(text) {
  * @returns {(text: string) => boolean} for != it tests equality
  */
 function comparison(operator, written) {
+  if (!/^([=!<>]=|[=<>~])$/.test(operator)) throw refusal(`There is no operator ${operator}.`);
   if (!WHOLLY_QUOTED.test(written) && NEEDS_QUOTES.test(written))
     throw refusal(`“${written}” is not understood. If it is the exact text, put it in quotes.`);
   const wanted = unquoted(written).normalize();

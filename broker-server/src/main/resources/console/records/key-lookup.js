@@ -73,8 +73,10 @@ async function findLatest(topic, text, signal) {
     return all.filter(({ record }) => record).sort((x, y) => num(y.appendTimeMs) - num(x.appendTimeMs) || num(y.offset) - num(x.offset))[0];
   };
   const asksAll = keys.length * num(topic.partitions) <= LOOKUPS_MAX;
-  const latest = (await newestIn([undefined])) ?? (await newestIn(asksAll ? [...Array(topic.partitions).keys()] : []));
-  if (latest?.record) return { ...latest, json: (await decodeOne(topic, latest.record, signal)).value };
+  const hashed = await newestIn([undefined]);
+  const latest = hashed ?? (await newestIn(asksAll ? [...Array(topic.partitions).keys()] : []));
+  const elsewhere = hashed ? '' : 'It is not in the partition of the key’s hash, where the key has no value.';
+  if (latest?.record) return { ...latest, doubt: elsewhere, json: (await decodeOne(topic, latest.record, signal)).value };
   return { doubt: doubt || (asksAll ? '' : 'Only the partition of its hash was asked.') };
 }
 
@@ -87,6 +89,7 @@ function LatestValue({ topic, text }) {
       ? inRow(
           code(notDecoded(json?.error), drawPreview(previewOf(readable(record.value, json)))),
           a({ href: hrefWith({ record: id }) }, `Record ${id}`),
+          doubt && muted(doubt),
         )
       : inRow(
           muted(doubt ? `Nothing was found. ${doubt}` : 'This key has no value, unless its producer encodes keys in another way.'),

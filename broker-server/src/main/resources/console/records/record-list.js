@@ -31,7 +31,7 @@ const valueCell = ({ fields, value, error }) =>
         { class: 'value split' },
         fields.map((field) => span(field ? drawPreview(field, param('search')) : span({ class: 'tag' }, 'absent'))),
       )
-    : span({ class: 'value' }, notDecoded(error), drawPreview(value, param('search')));
+    : span({ class: 'value' }, notDecoded(error), drawPreview(value, param('search'), true));
 
 /** @param {Row} row */
 const cells = (row) => [

@@ -90,6 +90,15 @@ function firstRecordAdvice(topic) {
   );
 }
 
+/**
+ * Brokers compare exactly, so an operator or a space would silently match nothing.
+ * @param {string[]} pair
+ */
+function headerFilter([key, text]) {
+  if (/[\s!<>~]$/.test(key) || /^[\s=]/.test(text)) throw new Error('Header takes only name=value, without spaces around the sign.');
+  return { key, value: toBase64(text) };
+}
+
 /** @returns {Api.Position | undefined} */
 function startPosition() {
   const from = param('from');
@@ -104,7 +113,7 @@ function startPosition() {
  */
 function selectionInAddress({ topic = '', config: { schemaKey, schemaKeySubject, schemaValue } = {} }) {
   try {
-    const headers = parsePairs(param('header')).map(([key, text]) => ({ key, value: toBase64(text) }));
+    const headers = parsePairs(param('header')).map(headerFilter);
     const filter = param('key') || headers.length > 0 ? { keyPrefix: toBase64(param('key')), headers } : undefined;
     const [search, keys, values] = ['search', 'keys', 'values'].map(param);
     const field = param('field').trim();

@@ -5,7 +5,7 @@ import { base64Size, binaryToBytes, fromBase64, readableText, revealInvisible, t
 import { decode, schemaId } from '../lib/decode.js';
 import { mark, span } from '../lib/dom.js';
 import { num } from '../lib/format.js';
-import { unescaped } from '../lib/json.js';
+import { withLetters } from '../lib/json.js';
 import { columnTexts } from './fields.js';
 
 const PREVIEW_BYTES = 180;
@@ -67,26 +67,24 @@ export const notDecoded = (error) => error && [span({ class: 'tag', title: error
  * @param {Preview} preview
  * @returns {Child}
  */
-export function drawPreview(preview, search = '') {
+export function drawPreview(preview, search = '', isValue = false) {
   if (!preview?.size) return span({ class: 'tag' }, preview ? 'empty' : 'null');
   const bytes = binaryToBytes(preview.head);
   const cut = preview.size > bytes.length;
   const schema = schemaId(bytes, preview.size);
-  if (schema) return [span({ class: 'tag' }, `schema ${schema}`), ' ', drawBytes(bytes.subarray(5), cut, search)];
-  return drawBytes(bytes, cut, search);
+  if (schema) return [span({ class: 'tag' }, `schema ${schema}`), ' ', drawBytes(bytes.subarray(5), cut, search, isValue)];
+  return drawBytes(bytes, cut, search, isValue);
 }
 
 /**
  * @param {Uint8Array} bytes
  * @param {boolean} cut
  * @param {string} search
+ * @param {boolean} isValue a key keeps its escapes, because a look-up needs its exact text
  */
-function drawBytes(bytes, cut, search) {
+function drawBytes(bytes, cut, search, isValue) {
   const text = readableText(bytes, cut);
   if (text === undefined) return [span({ class: 'tag' }, 'binary'), ' ', toHex(bytes), cut && '…'];
-  // A search shows the letters that it has compared, not their escapes.
-  const line = revealInvisible(
-    search && !searchPattern(search).test(text) && searchPattern(search).test(unescaped(text)) ? unescaped(text) : text,
-  ).replaceAll('\n', '↵');
+  const line = revealInvisible(isValue && /^[{["]/.test(text) ? withLetters(text) : text).replaceAll('\n', '↵');
   return [search ? line.split(searchPattern(search)).map((part, i) => (i % 2 ? mark(part) : part)) : line, cut && '…'];
 }

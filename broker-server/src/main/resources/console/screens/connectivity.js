@@ -42,7 +42,12 @@ export function connectivityBanner(isAboutBrokers) {
   const silent = silentBrokers();
   const names = `${silent.length === 1 ? 'broker' : 'brokers'} ${new Intl.ListFormat('en').format(silent.map((each) => String(each.brokerId)))}`;
   if (isInMinority())
-    return noticeWithLinks('bad', `${own} is cut off from ${names}.`, 'This page shows only its side, and may be out of date.', silent);
+    return noticeWithLinks(
+      'bad',
+      `${own} is cut off from ${names}.`,
+      'The network is cut, or those brokers are stopped. This page may be out of date.',
+      silent,
+    );
   const advice = 'The cause is a network partition or a stopped broker. If the console opens there, it is the network.';
   return isAboutBrokers && silent.length > 0 && noticeWithLinks('warn', `${own} cannot reach ${names}.`, advice, silent);
 }

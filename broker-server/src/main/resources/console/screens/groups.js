@@ -3,7 +3,18 @@
 
 import { call } from '../lib/api.js';
 import { a, div, h2, header, small } from '../lib/dom.js';
-import { enumWords, formatAmount, formatCount, formatDuration, formatTime, num, partitionName, plural, sumOf } from '../lib/format.js';
+import {
+  enumWords,
+  formatAmount,
+  formatBound,
+  formatCount,
+  formatDuration,
+  formatTime,
+  num,
+  partitionName,
+  plural,
+  sumOf,
+} from '../lib/format.js';
 import { addSample, useHistory } from '../lib/history.js';
 import { useCall, useQuery } from '../lib/query.js';
 import { hrefOf, param } from '../lib/router.js';
@@ -32,8 +43,7 @@ function lagCell({ lag }) {
   if (!lag) return muted('measuring');
   return [
     lag.rising && badge('not catching up', 'warn'),
-    lag.unknownPartitions ? ' at least ' : ' ',
-    formatCount(lag.records),
+    lag.unknownPartitions ? ` at least ${formatCount(lag.records)}` : ` ${formatBound(lag.records)}`,
     lag.partitionsWithoutCommit ? [' ', badge('no commit', 'warn')] : '',
   ];
 }
@@ -78,7 +88,7 @@ export function GroupList({ topic, title }) {
           [lag[0], lag[1], 'number', 'lag_records'],
           [behind[0], behind[1], 'number', 'lag_time'],
         ],
-        [plural(totalGroups, 'group'), '', formatCount(totalMembers), '', formatCount(totalLagRecords)],
+        [plural(totalGroups, 'group'), '', formatCount(totalMembers), '', formatBound(totalLagRecords)],
       );
     }),
     pager(query.data?.nextPageToken),
@@ -140,7 +150,7 @@ function ownerCell({ memberId, reason }, members) {
  */
 function partitionCell({ source, committedOffset, lag }) {
   const href = hrefOf(['topics', source?.topic], { partition: num(source?.partition), from: 'offset', offset: committedOffset });
-  return inRow(a({ href }, partitionName(source)), lag?.lostRecords && badge(`${formatCount(lag.lostRecords)} lost to retention`, 'bad'));
+  return inRow(a({ href }, partitionName(source)), lag?.lostRecords && badge(`${formatBound(lag.lostRecords)} lost to retention`, 'bad'));
 }
 
 /**
@@ -153,7 +163,7 @@ const partitionTable = (rows, members) =>
     ['Owner', (row) => ownerCell(row, members), 'wide'],
     ['Committed', (row) => (row.committedOffset ? formatCount(row.committedOffset) : 'no commit'), 'number'],
     ['End', ({ lag }) => (lag?.failure ? '–' : formatCount(lag?.highWatermark)), 'number'],
-    ['Lag', ({ lag }) => (lag?.failure ? badge(lag.failure.reason, 'bad') : formatCount(lag?.records)), 'number', 'lag'],
+    ['Lag', ({ lag }) => (lag?.failure ? badge(lag.failure.reason, 'bad') : formatBound(lag?.records)), 'number', 'lag'],
     ['Behind by', ({ lag }) => (lag?.timeMs ? formatDuration(lag.timeMs) : '–'), 'number', 'behind'],
   ]);
 
@@ -195,7 +205,11 @@ export function GroupScreen({ name }) {
     findingsOf(`groups/${name}`),
     whenLoaded(query, ({ members, partitions, topics, records, timeMs, complete, coordinatorBrokerId }) => [
       figures([
-        ['Lag', formatCount(records), complete ? 'unprocessed records' : 'or more: some partitions are not counted'],
+        [
+          'Lag',
+          complete ? formatBound(records) : formatCount(records),
+          complete ? 'unprocessed records' : 'or more: some partitions are not counted',
+        ],
         ['Behind by', timeMs ? formatDuration(timeMs) : '–', 'age of the oldest of them'],
         ['Members', formatCount(members.length), coordinatorBrokerId && `coordinated by broker ${coordinatorBrokerId}`],
         ['Partitions', formatCount(partitions.length), `of ${plural(topics.length, 'topic')}`],

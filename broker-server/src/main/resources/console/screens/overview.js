@@ -2,7 +2,7 @@
 // Is the cluster healthy, what is slow, and what has just happened?
 
 import { a, div, footer } from '../lib/dom.js';
-import { formatBound, formatBytes, formatCount, formatDuration, formatRate, num, plural } from '../lib/format.js';
+import { formatBytes, formatCount, formatDuration, formatRate, num, plural } from '../lib/format.js';
 import { useHistory } from '../lib/history.js';
 import { may } from '../lib/login.js';
 import { POLL_MS, SLOW_POLL_MS, useCall } from '../lib/query.js';
@@ -18,7 +18,7 @@ import { h } from '../vendor/preact.js';
 import { eventList, useEvents, withoutInternal } from './events.js';
 import { LAG_COLUMNS, noGroups } from './groups.js';
 import { healthCard } from './health.js';
-import { noTopics, topicRows } from './topics.js';
+import { noTopics, topicRecords, topicRows } from './topics.js';
 
 const LIST_ROWS = 6;
 const RECENT_EVENTS = 100;
@@ -37,7 +37,7 @@ function BusiestTopics() {
       const used = rows.filter((row) => row.records || row.traffic?.recordsInPerSecond);
       return dataTable(used.length > 0 ? used : rows, [
         ['Topic', (row) => inRow(linkTo('topics', row.topic), num(row.traffic?.recordsInPerSecond) > 0 && badge('live', 'good'))],
-        ['Records', (row) => formatBound(row.records), 'number'],
+        ['Records', topicRecords, 'number'],
         ['In', (row) => formatRate(row.traffic?.recordsInPerSecond), 'number'],
       ]);
     }),

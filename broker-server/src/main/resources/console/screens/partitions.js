@@ -96,7 +96,12 @@ export function PartitionsTab({ topic: { topic, config } }) {
           ['Term', (row) => num(row.term), 'number', 'term'],
           ['First offset', (row) => (hasRecords(row) ? formatCount(row.logStartOffset) : '–'), 'number', 'log_start_offset'],
           ['Last offset', (row) => (hasRecords(row) ? formatCount(num(row.highWatermark) - 1) : '–'), 'number', 'high_watermark'],
-          ['Records', (row) => formatBound(num(row.highWatermark) - num(row.logStartOffset)), 'number', 'records'],
+          [
+            'Records',
+            (row) => (row.leaderBrokerId ? formatBound(num(row.highWatermark) - num(row.logStartOffset)) : '–'),
+            'number',
+            'records',
+          ],
           ['Size', (row) => (row.leaderBrokerId ? sizeOf(row) : '–'), 'number', 'bytes'],
           ['Actions', (row) => partitionActions(row, config), 'actions'],
         ]),

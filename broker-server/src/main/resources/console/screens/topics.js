@@ -49,6 +49,12 @@ export const noTopics = () =>
  */
 const topicSize = ({ bytes, partitionsWithoutLeader }) => (partitionsWithoutLeader ? 'size unknown' : formatBytes(bytes));
 
+/**
+ * A replica without a leader may lack records, so its count is no upper bound.
+ * @param {Api.TopicStats} stats
+ */
+export const topicRecords = ({ records, partitionsWithoutLeader }) => (partitionsWithoutLeader ? 'unknown' : formatBound(records));
+
 /** @param {Api.TopicStats} stats */
 function topicBadge({ partitionsWithoutLeader, partitionsUnderReplicated }) {
   if (partitionsWithoutLeader) return badge(`${formatCount(partitionsWithoutLeader)} without leader`, 'bad');
@@ -74,7 +80,7 @@ function topicTable(page) {
       ],
       ['Partitions', (row) => formatCount(row.partitions), 'number', 'partitions'],
       ['Replicas', (row) => row.replicationFactor, 'number', 'replication_factor'],
-      ['Records', (row) => formatBound(row.records), 'number', 'records'],
+      ['Records', (row) => topicRecords(row), 'number', 'records'],
       ['Size', topicSize, 'number', 'bytes'],
       ['In', (row) => formatRate(row.traffic?.recordsInPerSecond), 'number', 'records_in'],
       ['Out', (row) => formatRate(row.traffic?.recordsOutPerSecond), 'number', 'records_out'],
@@ -83,7 +89,7 @@ function topicTable(page) {
       plural(page.totalTopics, 'topic'),
       formatCount(page.totalPartitions),
       '',
-      formatBound(total.records),
+      topicRecords(total),
       topicSize(total),
       formatRate(total.traffic?.recordsInPerSecond),
       formatRate(total.traffic?.recordsOutPerSecond),
@@ -272,7 +278,13 @@ const topicSummary = (topic, stats) =>
     `kept ${settingText(RETENTION_TIME, topic.config)}`,
     ...(isCompacted(topic.config) ? ['compacted'] : []),
     ...(isMirrored(topic.config) ? [`read-only, mirror ${topic.config?.mirroredFrom?.mirror}`] : []),
-    ...(stats ? [upToRecords(stats.records), topicSize(stats), `${formatRate(stats.traffic?.recordsInPerSecond)} in`] : []),
+    ...(stats
+      ? [
+          stats.partitionsWithoutLeader ? 'count unknown' : upToRecords(stats.records),
+          topicSize(stats),
+          `${formatRate(stats.traffic?.recordsInPerSecond)} in`,
+        ]
+      : []),
   ].join(' · ');
 
 /** @param {{name: string, tab?: string}} props */

@@ -4,7 +4,7 @@
 import { hexDump, lenientText, readableText, revealInvisible, strictText } from '../lib/bytes.js';
 import { decode, FORMATS, withoutPrefix } from '../lib/decode.js';
 import { button, div, pre, span } from '../lib/dom.js';
-import { foldedJson, indentJson, isJson } from '../lib/json.js';
+import { foldedJson, indentJson, isJson, withLetters } from '../lib/json.js';
 import { useMemo, useState } from '../vendor/hooks.js';
 import { h } from '../vendor/preact.js';
 import { inRow, muted } from './layout.js';
@@ -46,7 +46,7 @@ function partOf(bytes, view, part) {
     return { content: inBlocks(hexDump(bytes, part * PART_HEX_BYTES, end)), more: bytes.length > end };
   }
   const text = decode(bytes, view) ?? lenientText(view === 'json' ? withoutPrefix(bytes) : bytes);
-  const { content, more } = textPart(view !== 'text' ? indentJson(text, (part + 1) * PART_CHARS) : text, part);
+  const { content, more } = textPart(view !== 'text' ? indentJson(withLetters(text), (part + 1) * PART_CHARS) : text, part);
   const colored = view !== 'text' && part === 0 && content.length <= COLORED_CHARS_MAX;
   return { content: colored ? foldedJson(content) : inBlocks(content), more };
 }
