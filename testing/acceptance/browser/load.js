@@ -120,6 +120,7 @@ async function measureLiveView(user, topic, batch, everyMs, views = ['Hex', 'Tex
     await user.records.nth(2).click();
     for (const view of [...views, 'Close']) await user.click(view, user.detail);
     await user.click('Produce');
+    await user.dialog.locator('form').waitFor();
     await user.page.keyboard.type('typing', { delay: 100 });
     await user.dismiss();
   });
