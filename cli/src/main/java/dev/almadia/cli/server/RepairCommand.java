@@ -13,6 +13,7 @@ import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.raft.store.StoreException;
@@ -123,7 +124,7 @@ public final class RepairCommand extends ConsoleCommand {
       return "all records";
     }
     if (one.lostRecords() > 0 && !one.isMetadata()) {
-      return Units.records(one.lostRecords())
+      return OffsetCounts.records(one.lostRecords())
           + (", offsets " + one.endOffset() + " to " + (one.endOffset() + one.lostRecords() - 1));
     }
     return one.lostEntries() > 0 ? Units.count(one.lostEntries(), "change") : "none";

@@ -212,7 +212,7 @@ public final class AdvisoryRules {
     found.add(
         "GROUP_LAGGING",
         "groups/" + group,
-        "group '" + group + "' is " + behind + " behind, and does not catch up",
+        "group '" + group + "' is up to " + behind + " behind, and does not catch up",
         "almadia groups describe " + ShellWords.quote(group));
   }
 
