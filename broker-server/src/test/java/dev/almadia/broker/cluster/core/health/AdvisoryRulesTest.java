@@ -64,7 +64,7 @@ class AdvisoryRulesTest {
             "MEMBER_STALLED: broker 2 serves 1 stalled group member",
             "TRANSACTIONS_EXPIRING: transactions expired on broker 2 in the last 10 minutes",
             "TRANSACTION_RECORDS_LOST: records of a committed transaction were missing on broker 2",
-            "GROUP_LAGGING: group 'billing' is 5,000 records and 5 m 0 s behind, and does not catch up",
+            "GROUP_LAGGING: group 'billing' is up to 5,000 records and 5 m 0 s behind, and does not catch up",
             "LEADER_FLAPPING: the leader changed more than 3 times in 10 minutes");
   }
 
