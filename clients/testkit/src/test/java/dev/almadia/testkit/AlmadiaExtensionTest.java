@@ -11,7 +11,11 @@ import dev.almadia.client.ClientOptions;
 import dev.almadia.client.ConsumerOptions;
 import dev.almadia.client.ProducerOptions;
 import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.OpenProducerRequest;
+import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.Topic;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import java.time.Duration;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -64,6 +68,23 @@ class AlmadiaExtensionTest {
               return leaderOfCut(client) == leader;
             });
       }
+    }
+
+    @Test
+    void aFirstUseDuringACutIsToldToRetry() {
+      var channel =
+          Grpc.newChannelBuilder(
+                  THREE.servers().split(",", -1)[0], InsecureChannelCredentials.create())
+              .build();
+      var request = OpenProducerRequest.newBuilder().setTopic("new").setProducerId("p").build();
+      THREE.isolate(1);
+      try {
+        assertThatThrownBy(() -> ProducerServiceGrpc.newBlockingStub(channel).openProducer(request))
+            .hasMessageStartingWith("UNAVAILABLE: Topic 'new' is not created yet");
+      } finally {
+        channel.shutdownNow();
+      }
+      assertThat(send(THREE, "new")).isZero();
     }
 
     private static int leaderOfCut(AlmadiaClient client) {

@@ -2,18 +2,27 @@
 package dev.almadia.broker.server.gate;
 
 import com.google.protobuf.Message;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Retryable;
+import dev.almadia.broker.transport.grpc.Answers;
+import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.v1.ErrorReason;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -83,8 +92,11 @@ public final class FirstUse implements ServerInterceptor {
         if (!missing.isEmpty()) {
           DelayedListener<Q> delayed = new DelayedListener<>(call);
           target = delayed;
-          Runnable start = Context.current().wrap(() -> delayed.start(() -> handler));
-          Async.whenDone(createAll(missing), (done, thrown) -> start.run());
+          Context context = Context.current();
+          Async.whenDone(
+              createAll(missing),
+              done -> context.run(() -> delayed.start(() -> handler)),
+              error -> context.run(() -> delayed.start(() -> refuse(call, handler, error))));
         }
         target.onMessage(message);
       }
@@ -104,9 +116,42 @@ public final class FirstUse implements ServerInterceptor {
         .toList();
   }
 
-  /** After a failure, the call finds no topic and says so. */
   private CompletableFuture<?> createAll(List<String> names) {
-    return CompletableFuture.allOf(
-        names.stream().map(creator).toArray(CompletableFuture<?>[]::new));
+    return Async.all(names.stream().map(name -> outcomeOf(name, creator.apply(name))).toList());
+  }
+
+  /**
+   * Fails only if a retry may create the topic, because "not found" would make the client give up.
+   * After a lasting failure, the call goes on and finds no topic.
+   */
+  private static CompletableFuture<Ok> outcomeOf(String name, CompletableFuture<?> creation) {
+    return Async.decided(creation)
+        .thenCompose(
+            created ->
+                created.isRefused() && Retryable.isForRepeatable(created.error())
+                    ? Async.refused(notCreatedYet(name, created.error()))
+                    : CompletableFuture.completedFuture(Ok.OK));
+  }
+
+  /** The call itself has done nothing, even if the creation's outcome is unknown. */
+  private static BrokerError notCreatedYet(String name, BrokerError cause) {
+    return BrokerError.of(
+            ErrorReason.ERROR_REASON_NO_LEADER,
+            "Topic '" + name + "' is not created yet, so retry: " + cause.message(),
+            "topic",
+            name,
+            "partition",
+            0)
+        .retryAfter(Errors.RETRY_AFTER_MS);
+  }
+
+  /** Ends a call whose handler has started, but has got no request. */
+  private static <Q> ServerCall.Listener<Q> refuse(
+      ServerCall<Q, ?> call, ServerCall.Listener<Q> handler, BrokerError error) {
+    StatusRuntimeException status = Statuses.toException(error);
+    Answers.quietly(
+        () -> call.close(status.getStatus(), Objects.requireNonNull(status.getTrailers())));
+    handler.onCancel();
+    return new ServerCall.Listener<>() {};
   }
 }
