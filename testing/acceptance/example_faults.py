@@ -72,12 +72,12 @@ class Check:
         self.servers, self.api = addresses["server"], JsonApi(addresses["httpUrl"])
 
     def answer(self) -> Any:
-        """The cluster's next line. Events flow meanwhile, so that a fault meets calls in flight."""
+        """The cluster's next line. Events flow for the first second, so that a fault meets calls in flight."""
         assert self.cluster.stdout
-        end = time.monotonic() + WAIT_SECONDS_MAX
+        start = time.monotonic()
         while not select.select([self.cluster.stdout], [], [], 0.2)[0]:
-            demand(time.monotonic() < end, "the cluster does not answer")
-            if self.events:
+            demand(time.monotonic() < start + WAIT_SECONDS_MAX, "the cluster does not answer")
+            if self.events and time.monotonic() < start + 1:
                 self.feed()
         line = self.cluster.stdout.readline()
         demand(line, "the cluster has ended")
@@ -152,7 +152,10 @@ class Check:
 
     def check_pipeline(self, name: str) -> None:
         expected = [(key, order) for customer, order in self.events for key in (customer, order)]
-        wait_until(lambda: len(self.stored(name)) >= len(expected), f"{name} has all results")
+        try:
+            wait_until(lambda: len(self.stored(name)) >= len(expected), f"{name} has all {len(expected)} results")
+        except Failed as failed:
+            raise Failed(f"{failed}; it has {len(self.stored(name))}:\n{self.examples[name].log.read_text()[-2000:]}") from None
         self.examples[name].demand_exit_code(None)
         self.examples[name].process.kill()
         demand_each_once(expected, self.stored(name))
