@@ -11,15 +11,21 @@ import subprocess
 import sys
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
+sys.path.insert(0, str(TOP / "testing/acceptance"))
+
+from incidents import CHAOS_PROBLEM  # noqa: E402
+
 AUDIT = re.compile(r"^100 orders, \d+ charges: (\d+) charged more than once, 0 not charged$", re.M)
 PROGRAM = ["java", "-cp", "lib/*", "examples/billing/Billing.java"]
 
 
 def behaves(name: str, command: list[str], charges_twice: bool, environment: dict[str, str] | None = None) -> bool:
     """Java also exits with 1 after a crash, so the program's own count decides."""
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, env=environment)
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, env=environment)
+    print(done.stderr, end="", file=sys.stderr)
     audit = AUDIT.search(done.stdout)
     is_right = audit is not None and (int(audit[1]) > 0) == charges_twice and done.returncode == int(charges_twice)
+    is_right = is_right and not CHAOS_PROBLEM.search(done.stderr)
     print(f"{'ok' if is_right else 'FAILED'}: {name}: exit code {done.returncode}: {done.stdout.strip()}", flush=True)
     return is_right
 

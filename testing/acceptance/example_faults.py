@@ -18,6 +18,7 @@ import time
 from typing import IO, Any
 
 from cluster import ALMADIA, TOP, Failed, demand, use_quick_compiler, wait_until
+from incidents import CHAOS_PROBLEM
 from json_api import JsonApi
 from languages import node_environment, package_environment, python_environment, run
 from workers import demand_each_once
@@ -67,9 +68,17 @@ class Check:
         self.examples: dict[str, Example] = {}
         self.events: list[tuple[str, str]] = []
         command = [ALMADIA, "chaos", "cluster"]
-        self.cluster = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
+        log = cleanup.enter_context((work / "cluster.log").open("wb"))
+        cleanup.callback(self.check_brokers)
+        self.cluster = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, bufsize=0)
+        cleanup.enter_context(self.cluster)
         addresses = self.answer()
         self.servers, self.api = addresses["server"], JsonApi(addresses["httpUrl"])
+
+    def check_brokers(self) -> None:
+        said = (self.work / "cluster.log").read_text(errors="replace")
+        print(said, end="", file=sys.stderr)
+        demand(not CHAOS_PROBLEM.search(said), "a broker had an incident, or ended by itself")
 
     def answer(self) -> Any:
         """The cluster's next line. Events flow for the first second, so that a fault meets calls in flight."""

@@ -13,6 +13,8 @@ from typing import Collection, Iterator
 
 # The message in the text and JSON formats. A caller's error says "under incident".
 INCIDENT = re.compile(r'(?<!under )incident [0-9a-f]{8} in (.*?)(?:, after \d+ like it|"|$)')
+# `chaos cluster` and `chaos exec` delete their brokers' logs, and report these problems on standard error.
+CHAOS_PROBLEM = re.compile(r"chaos: broker(-\d+\.log: incident| \d+ ended by itself)")
 # A cluster writes these lines into a log that brokers of several versions share.
 RELEASE_BEGINS = "--- a broker of an earlier release starts\n"
 RELEASE_ENDS = "--- a broker of this version starts\n"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The pytest kit on real brokers. The second test gets what the first has left."""
+"""The pytest kit on real brokers. Each test gets what the earlier ones have left."""
 
 import pytest
 
@@ -26,3 +26,7 @@ def test_each_broker_serves_and_no_topic_is_left(almadia_cluster: DevCluster) ->
     for server in almadia_cluster.server.split(","):
         with almadia.Client(server) as client:
             assert client.list_topics() == []
+
+
+def test_no_broker_had_an_incident_or_ended_by_itself(almadia_cluster: DevCluster) -> None:
+    assert "chaos: broker" not in almadia_cluster.log.read_text(errors="replace")

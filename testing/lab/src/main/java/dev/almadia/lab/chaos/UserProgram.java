@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -56,14 +57,21 @@ final class UserProgram {
       throw cannotStart("the run was interrupted");
     }
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-    builder.environment().put("ALMADIA_SERVER", cluster.servers());
-    builder.environment().put("KAFKA_BOOTSTRAP_SERVERS", cluster.kafkaServers());
+    pointAt(builder.environment(), cluster.servers(), cluster.kafkaServers());
     try {
       process = builder.start();
       return process;
     } catch (IOException e) {
       throw cannotStart(Errors.why(e) + "; if it is a script, check its first line");
     }
+  }
+
+  /** The user's profile and credentials belong to another cluster, and would turn on TLS. */
+  static void pointAt(Map<String, String> environment, String servers, String kafkaServers) {
+    Stream.of("ALMADIA_PROFILE", "ALMADIA_CLIENT_CERTS", "ALMADIA_CLIENT_CA", "ALMADIA_TOKEN_FILE")
+        .forEach(environment::remove);
+    environment.put("ALMADIA_SERVER", servers);
+    environment.put("KAFKA_BOOTSTRAP_SERVERS", kafkaServers);
   }
 
   /** Sends SIGTERM to a running program and its descendants, and then SIGKILL. */

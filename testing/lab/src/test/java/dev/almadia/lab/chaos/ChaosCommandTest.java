@@ -7,7 +7,9 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +34,20 @@ class ChaosCommandTest {
     run("chaos", "cluster", "--set", "zonee=a").refuses(ExitCode.USAGE, "did you mean 'zone'?");
     run("chaos", "exec", "--faults", "heal", "--", "true")
         .refuses(ExitCode.USAGE, "no fault 'heal'");
+  }
+
+  @Test
+  void execWithholdsTheCredentialsOfAnotherCluster() {
+    Map<String, String> environment = new HashMap<>(Map.of("ALMADIA", "kept"));
+    for (String name : List.of("SERVER", "PROFILE", "CLIENT_CERTS", "CLIENT_CA", "TOKEN_FILE")) {
+      environment.put("ALMADIA_" + name, "production");
+    }
+
+    UserProgram.pointAt(environment, "a:1", "a:2");
+
+    assertThat(environment)
+        .isEqualTo(
+            Map.of("ALMADIA", "kept", "ALMADIA_SERVER", "a:1", "KAFKA_BOOTSTRAP_SERVERS", "a:2"));
   }
 
   @Test
