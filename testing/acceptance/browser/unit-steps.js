@@ -29,6 +29,8 @@ async function check(user, module, source, cases) {
 const VALUE = base64(
   `\ufeff${String.raw`{"name": "M\u00fcller", "log.level": "ERROR", "a": {"b.c": {"d": 1}}, "id": 9007199254740993,
   "total": 1.10, "zip": "007", "orderId": "12", "paid": false, "items": [{"sku": "a"}, {"sku": "b"}], "twice": 1, "twice": 2, "none": [],
+  "token": "YQ==", "team": "R&D (EU)", "link": "app://a?b=c&d", "dir": "C:\\temp", "s": 1790000000, "us": 1790000000000000,
+  "sql": "2026-01-31 12:30:00+00",
   "full name": "Tom and Ann", "at": "2026-01-31T12:30:00+02:00", "url": "a\/b", "body": "{\"city\":\"K\\u00f6ln\"}"}`}\r\n`,
 );
 
@@ -41,6 +43,10 @@ const conditionsCompareDecodedValuesExactly = (user) =>
     ['name = Müller', true],
     ['name != Müller', false],
     ['name ~ MÜL', true],
+    ['full name ~ Tom', true],
+    ['token = YQ== and team = R&D (EU) and link = app://a?b=c&d', true],
+    ['dir = "C:\\temp"', true],
+    ['s > 2026-01-01 and us < 2027-01-01 and sql > 2026-01-01 and zip > 6', true],
     ['absent != 1', true],
     ['log.level = ERROR', true],
     ['a.b.c.d == 1', true],
@@ -65,7 +71,18 @@ const conditionsCompareDecodedValuesExactly = (user) =>
 /** @type {Step} */
 function conditionsThatAreNotUnderstoodAreRefused(user) {
   const operators = ['a', 'a =', '= 1', 'a === 1', 'a <> 1', 'a =~ b', 'a !~ b', 'a: 1', 'a in (1)', 'not a = 1', '$.a = 1', 'a[*] = 1'];
-  const values = ['a = b*', 'a = 1 && b = 2', 'a = 1, 2', 'a = 1 or 2', 'a = 1 and', 'a = "b', 'a > 10k', '(a = 1)'];
+  const values = [
+    'a = b*',
+    'a=1&b=2',
+    'a = 1 or 2 or b = 3',
+    'a = 1 && b = 2',
+    'a = 1, 2',
+    'a = 1 or 2',
+    'a = 1 and',
+    'a = "b',
+    'a > 10k',
+    '(a = 1)',
+  ];
   return check(
     user,
     'conditions.js',
@@ -73,6 +90,19 @@ function conditionsThatAreNotUnderstoodAreRefused(user) {
     [...operators, ...values].map((text) => [text, /The operators are/]),
   );
 }
+
+/** @type {Step} */
+const valuesThatCannotBeComparedAreCounted = (user) =>
+  check(
+    user,
+    'matcher.js',
+    `(field, m = new unit.RecordMatcher({ field })) => !m.matches({ value: '${VALUE}' }, {}) && m.doubts.some(Boolean)`,
+    [
+      ['name > 1', true],
+      ['total > 2026-01-01', true],
+      ['total > 2', false],
+    ],
+  );
 
 /** @type {Step} */
 const searchSeesThroughEscapes = (user) =>
@@ -97,6 +127,7 @@ const columnsKeepTheTextOfTheirFields = (user) =>
 const csvCellsStayText = (user) =>
   check(user, 'export-file.js', 'unit.csvCell', [
     ...['=1+1', '+1', '-1+1', '@A1', '\tx', ' =1', '＝1', '007', '12e3', '9007199254740993'].map((text) => [text, `"'${text}"`]),
+    ...['1234567890.123456789', '1.5e3', '01.5', '1,000', '12:30'].map((text) => [text, `"'${text}"`]),
     ['-1.5', '-1.5'],
     ['a,"b"\nü', '"a,""b""\nü"'],
   ]);
@@ -104,6 +135,7 @@ const csvCellsStayText = (user) =>
 module.exports = [
   conditionsCompareDecodedValuesExactly,
   conditionsThatAreNotUnderstoodAreRefused,
+  valuesThatCannotBeComparedAreCounted,
   searchSeesThroughEscapes,
   columnsKeepTheTextOfTheirFields,
   csvCellsStayText,

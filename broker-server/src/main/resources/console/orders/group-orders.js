@@ -48,7 +48,7 @@ export function resetOffsets(group, topics) {
       },
       { name: 'time', label: 'Time', type: 'time', initial: toTimeInput(Date.now() - 3_600_000), ...onlyFor('time') },
       { name: 'amount', label: 'Offset', ...onlyFor('offset') },
-      { name: 'amount', label: 'Records', placeholder: '-100 goes back', ...onlyFor('shift') },
+      { name: 'amount', label: 'Offsets', placeholder: '-100 goes back', ...onlyFor('shift') },
       { name: 'like', label: 'Group', ...onlyFor('like') },
       { name: 'topic', label: 'Topic', size: 'half', choices: [['', 'All topics'], ...topics.map((name) => [name, name])] },
       { name: 'partitions', label: 'Partitions', placeholder: 'all, or such as 0,3', size: 'half', when: ({ topic }) => topic !== '' },

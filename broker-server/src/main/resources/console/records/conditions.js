@@ -3,13 +3,17 @@
 
 import { PATH, parsePath, QUOTED, unquoted } from './fields.js';
 
-/** @typedef {{path: FieldPath, holds: (values: string[]) => boolean}} Condition */
+/** @typedef {{path: FieldPath, holds: (values: string[]) => boolean | undefined}} Condition undefined if a value cannot be compared */
 
 const CONDITION = new RegExp(String.raw`(${PATH})\s*([=!<>~]+)\s*(${QUOTED}|.+?)(?:\s+(and|or)\s+|$)`, 'giuy');
 const WHOLLY_QUOTED = new RegExp(`^(?:${QUOTED})$`);
-const NEEDS_QUOTES = /[=!<>~&|*,;"()[\]{}]|^'|^(and|or|not)\s|\s(and|or)$/i;
+const NEEDS_QUOTES = /[=<>~|*,;"[\]{}]|&&|\S\(|^['!(]|^(and|or|not)\s|\s(and|or)$/i;
+const URL_OR_BASE64 = /^(\w+:\/\/[^\s*]+|[\w+/-]+==?)$/;
+const KEYWORD = /^(and|or|not) | (and|or|not)( |$)/i;
 const NUMBER = /^(-?(?:0|[1-9]\d*))(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
-const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:[\d:.]+)(Z|[+-]\d\d:?\d\d)?)?$/;
+const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:[\d:.]+)(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
+/** In 1973. The unit of an earlier time is ambiguous. */
+const TIME_MS_MIN = 1e11;
 /** @type {Record<string, number[]>} the signs of a comparison that each operator accepts */
 const SIGNS = { '<': [-1], '<=': [-1, 0], '>': [1], '>=': [0, 1] };
 
@@ -35,31 +39,37 @@ function compareNumbers(...texts) {
 }
 
 /**
- * A time without a zone is in UTC. A number counts milliseconds since 1970.
+ * A time without a zone is in UTC. The size of a number tells its unit, from seconds to nanoseconds since 1970.
  * @param {string} text
  */
 function timeMs(text) {
   const [, day, time = '00:00', zone = 'Z'] = TIME.exec(text) ?? [];
-  return day ? Date.parse(`${day}T${time}${zone}`) : Number(NUMBER.exec(text)?.[0]);
+  if (day) return Date.parse(`${day}T${time}${zone.length === 3 ? `${zone}:00` : zone}`);
+  const number = Number(NUMBER.exec(text)?.[0]);
+  return [number * 1e3, number, number / 1e3, number / 1e6].find((ms) => ms >= TIME_MS_MIN && ms < 1e3 * TIME_MS_MIN) ?? Number.NaN;
 }
 
 /**
  * @param {string} operator
  * @param {string} written the value, with any quotes
- * @returns {(text: string) => boolean} for != it tests equality
+ * @returns {(text: string) => boolean | undefined} for != it tests equality
  */
 function comparison(operator, written) {
   if (!/^([=!<>]=|[=<>~])$/.test(operator)) throw refusal(`There is no operator ${operator}.`);
-  if (!WHOLLY_QUOTED.test(written) && NEEDS_QUOTES.test(written))
+  if (!WHOLLY_QUOTED.test(written) && !URL_OR_BASE64.test(written) && NEEDS_QUOTES.test(written))
     throw refusal(`“${written}” is not understood. If it is the exact text, put it in quotes.`);
   const wanted = unquoted(written).normalize();
-  if (operator === '~') return (text) => text.toLowerCase().includes(wanted.toLowerCase());
+  // The backslash in "C:\temp" need not be an escape.
+  const spellings = WHOLLY_QUOTED.test(written) ? [wanted, written.slice(1, -1).normalize()] : [wanted];
+  if (operator === '~') return (text) => spellings.some((each) => text.toLowerCase().includes(each.toLowerCase()));
   const signs = SIGNS[operator];
   const literal = /^(true|false|null)$/i.test(written) && written.toLowerCase();
-  if (!signs) return (text) => text === wanted || text === literal || compareNumbers(text, written) === 0;
-  if (NUMBER.test(wanted)) return (text) => signs.includes(compareNumbers(text, wanted));
+  if (!signs) return (text) => spellings.includes(text) || text === literal || compareNumbers(text, written) === 0;
+  /** @param {number} sign */
+  const accepts = (sign) => (Number.isNaN(sign) ? undefined : signs.includes(sign));
+  if (NUMBER.test(wanted)) return (text) => accepts(compareNumbers(text.replace(/^0+(?=\d)/, ''), wanted));
   if (Number.isNaN(timeMs(wanted))) throw refusal(`${operator} needs a number, or a time such as 2026-01-31T12:30:00Z.`);
-  return (text) => signs.includes(Math.sign(timeMs(text) - timeMs(wanted)));
+  return (text) => accepts(Math.sign(timeMs(text) - timeMs(wanted)));
 }
 
 /**
@@ -71,13 +81,18 @@ export function parseConditions(text) {
   const alternatives = [[]];
   let rest = text.trim();
   for (const [all, path, operator, written, joiner] of text.trim().matchAll(CONDITION)) {
+    if (KEYWORD.test(path.replace(new RegExp(QUOTED, 'g'), ''))) break;
     const fits = comparison(operator, written);
     /** @param {string[]} values */
-    const holds = (values) => values.some((json) => fits(unquoted(json).normalize())) !== (operator === '!=');
+    const holds = (values) => {
+      const results = values.map((json) => fits(unquoted(json).normalize()) ?? (json === 'null' ? false : undefined));
+      if (results.includes(true)) return operator !== '!=';
+      return results.includes(undefined) ? undefined : operator === '!=';
+    };
     alternatives.at(-1)?.push({ path: parsePath(path), holds });
     if (joiner?.toLowerCase() === 'or') alternatives.push([]);
     rest = rest.slice(all.length);
   }
-  if (rest) throw refusal(`“${rest}” is not understood. Names with spaces or signs need quotes.`);
+  if (rest) throw refusal(`“${rest}” is not understood. Text with signs, “and” or “or” needs quotes.`);
   return alternatives;
 }

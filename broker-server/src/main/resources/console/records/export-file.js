@@ -8,10 +8,10 @@ import { columnTexts } from './fields.js';
 /** The browser holds the whole file. */
 const FILE_CHARS_MAX = 100_000_000;
 /** Spreadsheets keep 15 digits. */
-const SAFE_NUMBER = /^-?(0|[1-9]\d{0,14})(\.\d+)?$/;
+const SAFE_NUMBER = /^-?(?!(\.?\d){16})(0|[1-9]\d*)(\.\d+)?$/;
 const FORMULA = /^[\t\r\n]|^[\s\p{C}]*[=+@＝＋－＠-]/u;
-/** Such as 007, 12e3, 1-2 or a 64-bit id. */
-const WOULD_BE_CONVERTED = /^\d+([e/-]\d+)?$/i;
+/** Such as 007, 12e3, 1-2, 12:30, a long decimal or a 64-bit id. */
+const WOULD_BE_CONVERTED = /^\s*(?=\.?\d)[\d,:]*(\.[\d,]*)?((e[+-]?|[/-])\d+|%)?\s*$/i;
 
 /**
  * An apostrophe keeps a spreadsheet from running or converting the text.

@@ -6,8 +6,13 @@ import { withoutPrefix } from '../lib/decode.js';
 import { compactJson, isJson, membersOf } from '../lib/json.js';
 
 export const QUOTED = /"(?:[^"\\]|\\.)*"|'[^']*'/.source;
-const NAME = String.raw`(?:${QUOTED}|[\p{L}\p{M}\p{N}_@$#:/-]+)`;
-export const PATH = String.raw`(?!\$[.[])${NAME}(?:\.${NAME}|\[\d+\])*`;
+const WORD = String.raw`[\p{L}\p{M}\p{N}_@$#:/-]+`;
+const NAME = `(?:${QUOTED}|${WORD}(?: ${WORD})*)`;
+/** @param {string} name */
+const pathOf = (name) => String.raw`(?!\$[.[])${name}(?:\.${name}|\[\d+\])*`;
+export const PATH = pathOf(NAME);
+/** In a list, a space is more likely a forgotten comma. */
+const COLUMN = pathOf(`(?:${QUOTED}|${WORD})`);
 const COLUMNS_MAX = 8;
 /** Each level scans its text again. */
 const DEPTH_MAX = 64;
@@ -32,7 +37,7 @@ export function parsePath(text) {
 
 /** @param {string} text paths with commas between them */
 export function parseColumns(text) {
-  const found = [...text.trim().matchAll(new RegExp(String.raw`(${PATH})\s*(?:,\s*|$)`, 'guy'))];
+  const found = [...text.trim().matchAll(new RegExp(String.raw`(${COLUMN})\s*(?:,\s*|$)`, 'guy'))];
   if (found.map(([all]) => all).join('') !== text.trim() || found.length > COLUMNS_MAX)
     throw new Error(`Columns takes up to ${COLUMNS_MAX} fields with commas between them, such as type, data.items[0].sku, "first name".`);
   return found.map(([, path]) => parsePath(path));

@@ -28,6 +28,7 @@ export function searchFor(text) {
 export class RecordMatcher {
   #binary = 0;
   #notJson = 0;
+  #notCompared = 0;
   #hasSeenJson = false;
   #search;
   #alternatives;
@@ -55,6 +56,7 @@ export class RecordMatcher {
     return [
       this.#binary > 0 && `Search saw only the bytes of ${plural(this.#binary, 'binary record')}. Try “Keys as” or “Values as”.`,
       this.#notJson > 0 && `Field skipped ${plural(this.#notJson, 'value that is', 'values that are')} not JSON.`,
+      this.#notCompared > 0 && `Field could not read the number or time of ${plural(this.#notCompared, 'record')}.`,
       ...[...this.#absentFields].map((title) => this.#hasSeenJson && `No value so far has the field ${title}.`),
     ];
   }
@@ -91,6 +93,8 @@ export class RecordMatcher {
         return holds(values);
       }),
     );
-    return results.some((each) => each.every(Boolean));
+    if (results.some((each) => each.every(Boolean))) return true;
+    if (results.some((each) => !each.includes(false))) this.#notCompared++;
+    return false;
   }
 }

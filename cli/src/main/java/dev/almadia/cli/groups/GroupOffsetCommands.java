@@ -136,13 +136,13 @@ final class GroupOffsetCommands {
     @Option(
         names = "--to",
         paramLabel = "PLACE",
-        description = "start, end, 47, -100 (last), @-1h, @2026-09-01")
+        description = "start, end, 47, -100 (offsets before the end), @-1h, @2026-09-01")
     private @Nullable String to;
 
     @Option(names = "--like", paramLabel = "GROUP", description = "Copy the offsets of this group")
     private @Nullable String like;
 
-    @Option(names = "--shift", paramLabel = "N", description = "Move N records forward, or -N back")
+    @Option(names = "--shift", paramLabel = "N", description = "Move N offsets forward, or -N back")
     private @Nullable Long shift;
 
     @Option(

@@ -138,7 +138,7 @@ public record CsvCells(
         : type.takes(Form.OBJECT) ? "a JSON object" : "empty";
   }
 
-  /** A number as JSON. It refuses one that would be read back as another. */
+  /** A number as JSON. It refuses one that its type cannot hold. */
   private String exact(String text, FieldType type) {
     BigDecimal number = new BigDecimal(text);
     BigDecimal digits = number.stripTrailingZeros();
@@ -150,11 +150,9 @@ public record CsvCells(
       return digits.toPlainString();
     }
     if (isFloating(type)) {
-      // Zeros count as digits only before the point.
-      BigDecimal written = digits.setScale(Math.max(digits.scale(), Math.min(0, number.scale())));
       boolean isDouble = type.takes(Form.DOUBLE);
       double stored = isDouble ? Double.parseDouble(text) : Float.parseFloat(text);
-      if (Double.isInfinite(stored) || !isSame(stored, written, isDouble)) {
+      if (!isKept(stored, number)) {
         throw new IllegalArgumentException(
             "would become "
                 + shown(stored, isDouble)
@@ -166,15 +164,11 @@ public record CsvCells(
     return (number.signum() == 0 && text.startsWith("-") ? "-" : "") + number;
   }
 
-  /** No double is exactly 0.1, so only the digits that were written count. */
-  private static boolean isSame(double stored, BigDecimal written, boolean isDouble) {
-    return new BigDecimal(shown(stored, isDouble)).compareTo(written) == 0
-        || new BigDecimal(stored)
-                .subtract(written)
-                .abs()
-                .multiply(BigDecimal.valueOf(2))
-                .compareTo(written.ulp())
-            <= 0;
+  /** A fraction is rounded, as in JSON. A whole number may be an id, so it must stay exact. */
+  private static boolean isKept(double stored, BigDecimal written) {
+    boolean isWhole = written.scale() >= 0 && written.stripTrailingZeros().scale() <= 0;
+    return Double.isFinite(stored)
+        && ((!isWhole && stored != 0) || new BigDecimal(stored).compareTo(written) == 0);
   }
 
   private static String shown(double number, boolean isDouble) {

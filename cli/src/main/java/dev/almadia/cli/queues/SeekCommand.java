@@ -50,7 +50,7 @@ final class SeekCommand extends AdminCommand {
       names = "--to",
       required = true,
       paramLabel = "PLACE",
-      description = "start, end, 47, -100 (last), @-1h, @2026-09-01")
+      description = "start, end, 47, -100 (offsets before the end), @-1h, @2026-09-01")
   private String to;
 
   @Option(

@@ -105,7 +105,8 @@ class SchemaInputTest {
   }
 
   @Test
-  void aNumberThatItsTypeWouldRoundIsRefused() throws Exception {
+  void floatingTypesRoundOnlyFractions() throws Exception {
+    assertThat(stored(proto("float"), "48.8583701")).isEqualTo("{'v':48.85837}");
     assertThat(stored(avro("'float'"), "0.1")).isEqualTo("{'v':0.1}");
     assertThat(stored(avro("'double'"), "0.10000000000000001")).isEqualTo("{'v':0.1}");
     assertThatThrownBy(() -> stored(proto("float"), "16777217"))
