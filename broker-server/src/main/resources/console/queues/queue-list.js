@@ -61,7 +61,7 @@ export const queueTable = (queues, shown) =>
       ? ['Topic', (row) => (row === shown ? strong(row.topic) : a({ href: queueHref(row) }, row.topic))]
       : ['Group', (row) => [a({ href: queueHref(row) }, row.group), row.topic && small('on ', linkTo('topics', row.topic))]],
     ['State', stateCell, 'wide'],
-    ['Backlog', ({ stats }) => formatCount(stats?.backlog), 'number'],
+    ['Backlog ≤', ({ stats }) => formatCount(stats?.backlog), 'number'],
     ['Oldest', ({ stats }) => (stats?.backlog ? formatDuration(stats.oldestAgeMs) : '–'), 'number'],
     ['Workers', (row) => formatCount(row.workerCount), 'number'],
     ['Accepted', ({ rates }) => (rates ? perMinute(rates.accepted) : '–'), 'number'],

@@ -111,7 +111,7 @@ function partitionsTab({ group, topic, partitions = [] }) {
     paged('partitions', partitions, (rows) =>
       dataTable(rows, [
         ['Records from the oldest job', nameCell, 'wide'],
-        column('Backlog', 'backlog'),
+        column('Backlog ≤', 'backlog'),
         column('Leased', 'leased'),
         column('Waiting', 'waiting'),
         column('Dead, not yet copied', 'dead'),

@@ -111,7 +111,7 @@ const mirrorTable = (rows) =>
   dataTable(rows, [
     ['Topic', (row) => (stateOf(row) === 'skipped' ? row.topic : linkTo('topics', row.topic))],
     ['State', (row) => badge(stateOf(row), MIRROR_TONES[stateOf(row)])],
-    ['Behind', (row) => (stateOf(row) === 'skipped' ? '–' : formatCount(row.lagRecords)), 'number'],
+    ['Behind', (row) => (stateOf(row) === 'skipped' ? '–' : formatBound(row.lagRecords)), 'number'],
     ['By', (row) => (row.lagMs ? formatDuration(row.lagMs) : '–'), 'number'],
     ['Groups', (row) => formatCount(row.groups), 'number'],
     ['Notes', (row) => noteList(row.notes), 'wide'],

@@ -52,7 +52,7 @@ final class BrokerScan {
       for (ResolvedOffset one : bounds) {
         RecordCounter counter =
             new RecordCounter(
-                log(topic, one.getPartition(), COUNTING),
+                log(topic, one.getPartition(), COUNTING, lost -> {}),
                 one.getLogStartOffset(),
                 one.getHighWatermark());
         counts.put(
@@ -69,8 +69,9 @@ final class BrokerScan {
     }
   }
 
-  /** The records of a partition that these options select. */
-  RecordCounter.Log log(String topic, int partition, ReadOptions options) {
+  /** The records of a partition that these options select. Skipped losses go to {@code onLoss}. */
+  RecordCounter.Log log(
+      String topic, int partition, ReadOptions options, Consumer<Subscription.Chunk> onLoss) {
     return (fromOffset, toOffset, each) -> {
       List<Stretch> range = List.of(new Stretch(partition, fromOffset, toOffset));
       try (Subscription subscription = client.subscribe(topic, range, options)) {
@@ -78,6 +79,9 @@ final class BrokerScan {
           Subscription.Chunk chunk = poll(subscription);
           if (Thread.currentThread().isInterrupted()) {
             throw new CliException(ExitCode.FAILED, "interrupted");
+          }
+          if (chunk != null && chunk.lostRecords() > 0) {
+            onLoss.accept(chunk);
           }
           if (chunk != null
               && !chunk.records().stream().mapToLong(ReadRecord::offset).allMatch(each)) {

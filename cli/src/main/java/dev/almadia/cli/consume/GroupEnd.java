@@ -2,6 +2,7 @@
 package dev.almadia.cli.consume;
 
 import dev.almadia.client.ConsumedRecord;
+import dev.almadia.client.ConsumerListener;
 import dev.almadia.client.GroupConsumer;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.v1.ResolvedOffset;
@@ -22,17 +23,25 @@ final class GroupEnd {
   private final GroupOffsets offsets;
   private final BrokerScan scan;
   private final ReadOptions choices;
+  private final ConsumerListener listener;
   private final Map<TopicPartition, Long> ends = new HashMap<>();
 
   /** For each partition, the offset below which no uncommitted record was found. */
   private final Map<TopicPartition, Long> scannedOffsets = new HashMap<>();
 
+  private final Map<TopicPartition, Long> committedOffsets = new HashMap<>();
   private boolean isReached;
 
-  GroupEnd(GroupOffsets offsets, BrokerScan scan, List<String> topics, ReadOptions choices) {
+  GroupEnd(
+      GroupOffsets offsets,
+      BrokerScan scan,
+      List<String> topics,
+      ReadOptions choices,
+      ConsumerListener listener) {
     this.offsets = offsets;
     this.scan = scan;
     this.choices = choices;
+    this.listener = listener;
     for (String topic : topics) {
       for (ResolvedOffset end : offsets.bounds(topic)) {
         ends.put(GroupOffsets.source(topic, end.getPartition()), end.getOffset());
@@ -80,12 +89,23 @@ final class GroupEnd {
 
   private boolean hasRecords(TopicPartition source, long committedOffset) {
     long end = ends.getOrDefault(source, 0L);
+    Long earlier = committedOffsets.put(source, committedOffset);
+    if (earlier != null && committedOffset < earlier) {
+      // The group was reset, so it has to read these records again.
+      scannedOffsets.remove(source);
+    }
     long from = Math.max(committedOffset, scannedOffsets.getOrDefault(source, 0L));
     if (from >= end) {
       return false;
     }
     scannedOffsets.put(source, end);
-    scan.log(source.getTopic(), source.getPartition(), choices)
+    scan.log(
+            source.getTopic(),
+            source.getPartition(),
+            choices,
+            lost ->
+                listener.dataLost(
+                    source, lost.nextOffset() - lost.lostRecords(), lost.nextOffset()))
         .scan(
             from,
             end,

@@ -60,7 +60,10 @@ final class GroupOffsets {
    * offsets for that, so it commits the start where gaps make a difference.
    */
   void startAtTail(String topic, OffsetRange.Point tail, BrokerScan scan) {
-    List<ResolvedOffset> fresh = new ArrayList<>(bounds(topic));
+    List<ResolvedOffset> fresh =
+        new ArrayList<>(admin.resolveOffsets(topic, List.of(), OffsetRange.end().position()));
+    // A partition that is down must not keep the member from the others.
+    fresh.removeIf(ResolvedOffset::hasFailure);
     Map<TopicPartition, Long> known =
         committed(fresh.stream().map(one -> source(topic, one.getPartition())).toList());
     fresh.removeIf(one -> known.containsKey(source(topic, one.getPartition())));

@@ -24,6 +24,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -76,7 +78,7 @@ final class GroupReader {
     }
   }
 
-  private ConsumerOptions options(List<String> topics, ReadOptions choices, RecordSink sink) {
+  private ConsumerOptions options(List<String> topics, ReadOptions choices, NoticePrinter notices) {
     String name = String.valueOf(group);
     boolean isPattern = topics.stream().anyMatch(GroupReader::isPattern);
     if (isPattern && topics.size() > 1) {
@@ -103,7 +105,7 @@ final class GroupReader {
     return options
         .withFilter(choices.filter())
         .withMemberName("almadia consume")
-        .withListener(new NoticePrinter(sink));
+        .withListener(notices);
   }
 
   private static boolean isPattern(String topic) {
@@ -121,7 +123,8 @@ final class GroupReader {
       ReadOptions choices,
       boolean untilEnd,
       RecordSink sink) {
-    ConsumerOptions options = options(topics, choices, sink);
+    NoticePrinter notices = new NoticePrinter(sink);
+    ConsumerOptions options = options(topics, choices, notices);
     for (String topic : topics) {
       // A group waits for topics that do not exist; here that would be a typing error.
       if (!isPattern(topic)) {
@@ -140,7 +143,7 @@ final class GroupReader {
       }
     }
     if (untilEnd) {
-      GroupEnd end = new GroupEnd(offsets, scan, topics, choices);
+      GroupEnd end = new GroupEnd(offsets, scan, topics, choices, notices);
       // Also for at most once: a broker would commit what it sends beyond the end.
       join(client, options.withManualCommits().withPollRecords(UNTIL_END_POLL_RECORDS), end, sink);
       end.commitGaps();
@@ -293,6 +296,9 @@ final class GroupReader {
   private static final class NoticePrinter implements ConsumerListener {
     private final RecordSink sink;
 
+    /** Both the member and {@link GroupEnd} can find the same loss. */
+    private final Map<TopicPartition, Long> lossEnds = new ConcurrentHashMap<>();
+
     private NoticePrinter(RecordSink sink) {
       this.sink = sink;
     }
@@ -311,6 +317,10 @@ final class GroupReader {
 
     @Override
     public void dataLost(TopicPartition partition, long fromOffset, long toOffset) {
+      Long said = lossEnds.put(partition, toOffset);
+      if (said != null && said == toOffset) {
+        return;
+      }
       sink.say(
           "partition "
               + nameOf(partition)

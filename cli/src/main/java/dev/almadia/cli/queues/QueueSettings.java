@@ -67,7 +67,8 @@ final class QueueSettings {
   @Option(
       names = "--from",
       paramLabel = "PLACE",
-      description = "Where the group starts in new topics: start (default), end, -100 (offsets), @-1h")
+      description =
+          "Where the group starts in new topics: start (default), end, -100 (offsets), @-1h")
   @Nullable String from;
 
   /** Has only the settings that were given. */

@@ -303,6 +303,26 @@ class GroupConsumeTest {
   }
 
   @Test
+  void untilEndReportsALossThatItsMemberNeverMet() {
+    create("gone", 1);
+    produce("gone", 1, 0, 10);
+    for (String line :
+        List.of(
+            "groups seek late gone --to start",
+            "groups pause late",
+            "topics trim gone --all --yes")) {
+      CLUSTER.run(line, "").succeeds();
+    }
+
+    assertThat(
+            CLUSTER
+                .run("consume gone -g late --until-end --on-data-loss skip", "")
+                .succeeds()
+                .err())
+        .containsOnlyOnce("up to 10 records removed before they were read");
+  }
+
+  @Test
   void everyFormThatCountsRecordsPassesOverGaps() {
     CLUSTER
         .run("topics create gaps --config compaction=on --config compaction.min.age=0", "")
