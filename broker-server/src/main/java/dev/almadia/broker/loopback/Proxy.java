@@ -251,7 +251,7 @@ public final class Proxy implements AutoCloseable {
         return;
       }
     } catch (IOException e) {
-      port.sent().end();
+      port.sent().breakOff();
       return;
     }
     buffer.flip();
@@ -275,7 +275,12 @@ public final class Proxy implements AutoCloseable {
         broken(port);
       }
       if (stream.isOver()) {
-        disconnect(port);
+        held.remove(port);
+        if (stream.maybeHalfClose(port)) {
+          port.watch();
+        } else {
+          disconnect(port);
+        }
         return;
       }
     }
@@ -300,7 +305,7 @@ public final class Proxy implements AutoCloseable {
    */
   private void broken(ProxyPort port) {
     port.received().drop();
-    port.sent().end();
+    port.sent().breakOff();
     held.add(port.other());
   }
 

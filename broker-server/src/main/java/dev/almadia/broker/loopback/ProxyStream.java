@@ -25,6 +25,7 @@ final class ProxyStream {
   private int heldBytes;
   private long lastDueNanos = System.nanoTime();
   private boolean sourceEnded;
+  private boolean sourceGone;
   private boolean sinkFull;
   private boolean muted;
 
@@ -72,6 +73,25 @@ final class ProxyStream {
 
   void end() {
     sourceEnded = true;
+  }
+
+  /** The source has ended, and reads no more either. */
+  void breakOff() {
+    sourceEnded = true;
+    sourceGone = true;
+  }
+
+  /** A client such as netcat ends its side of a connection, and then reads the response. */
+  boolean maybeHalfClose(ProxyPort sink) {
+    if (sourceGone || way.from() != LoopbackNetwork.CLIENTS) {
+      return false;
+    }
+    try {
+      sink.channel().shutdownOutput();
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /** Whether there is something that has not been passed on, be it the end. */

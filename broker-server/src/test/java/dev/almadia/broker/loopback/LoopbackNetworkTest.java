@@ -70,6 +70,19 @@ class LoopbackNetworkTest {
   }
 
   @Test
+  void aClientThatHasEndedItsSideStillGetsTheResponse() throws IOException {
+    try (Socket client = connect(door);
+        Socket served = broker.accept()) {
+      client.shutdownOutput();
+      assertThat(served.getInputStream().read()).isEqualTo(-1);
+
+      passes('a', served, client);
+      served.shutdownOutput();
+      assertThat(client.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  @Test
   void healingSparesAConnectionThatLostNothing() throws IOException {
     try (Socket client = connect(door);
         Socket served = broker.accept()) {
