@@ -73,8 +73,7 @@ export async function decodeAll(connection: Connection, records: ReadRecord[]): 
     const sizes = own.map((each) => sizeOf(each.message));
     for (let done = 0; done < own.length; ) {
       const part = own.slice(done, endOfPart(sizes, done)).map((each) => each.message);
-      const request = pb.DecodeRequest.create({ topic, records: part });
-      for (const decoded of await decodePart(connection, request)) results[own[done++].at] = decoded;
+      for (const decoded of await decodePart(connection, { topic, records: part })) results[own[done++].at] = decoded;
     }
   }
   return results;
