@@ -60,7 +60,7 @@ export class Launcher {
     });
   }
 
-  /** Only the last way keeps the process from removing its brokers and their data. */
+  /** Closes its input, then sends SIGTERM, then SIGKILL, until the process has ended. */
   async stop(): Promise<void> {
     this.isStopped = true;
     for (const end of [() => this.child.stdin.end(), () => this.child.kill('SIGTERM'), () => this.child.kill('SIGKILL')]) {

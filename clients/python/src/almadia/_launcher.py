@@ -76,7 +76,7 @@ class Launcher:
             raise
 
     def _end_process(self) -> None:
-        """Only the last way keeps the process from removing its brokers and their data."""
+        """Closes its input, then sends SIGTERM, then SIGKILL, until the process has ended."""
         for end in self._input.close, self._process.terminate, self._process.kill:
             with contextlib.suppress(OSError, subprocess.TimeoutExpired):
                 end()

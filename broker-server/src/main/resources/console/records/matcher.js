@@ -54,9 +54,9 @@ export class RecordMatcher {
   /** Sentences on why there may be more matches. */
   get doubts() {
     return [
-      this.#binary > 0 && `Search saw only the bytes of ${plural(this.#binary, 'binary record')}. Try “Keys as” or “Values as”.`,
-      this.#notJson > 0 && `Field skipped ${plural(this.#notJson, 'value that is', 'values that are')} not JSON.`,
-      this.#notCompared > 0 && `Field could not read the number or time of ${plural(this.#notCompared, 'record')}.`,
+      this.#binary > 0 && `The search saw only the bytes of ${plural(this.#binary, 'binary record')}. Try “Keys as” or “Values as”.`,
+      this.#notJson > 0 && `The field filter skipped ${plural(this.#notJson, 'value that is', 'values that are')} not JSON.`,
+      this.#notCompared > 0 && `The field filter could not read the number or time of ${plural(this.#notCompared, 'record')}.`,
       ...[...this.#absentFields].map((title) => this.#hasSeenJson && `No value so far has the field ${title}.`),
     ];
   }
