@@ -30,7 +30,8 @@ const VALUE = base64(
   `\ufeff${String.raw`{"name": "M\u00fcller", "log.level": "ERROR", "a": {"b.c": {"d": 1}}, "id": 9007199254740993,
   "total": 1.10, "zip": "007", "orderId": "12", "paid": false, "items": [{"sku": "a"}, {"sku": "b"}], "twice": 1, "twice": 2, "none": [],
   "token": "YQ==", "team": "R&D (EU)", "link": "app://a?b=c&d", "dir": "C:\\temp", "s": 1790000000, "us": 1790000000000000,
-  "sql": "2026-01-31 12:30:00+00",
+  "sql": "2026-01-31 12:30:00+00", "fine": "2026-01-31T12:30:00.0005Z", "digits": 20260131123000, "to": {"city": "Z\u00fcrich"},
+  "deep": ${'['.repeat(60)}1${']'.repeat(60)},
   "full name": "Tom and Ann", "at": "2026-01-31T12:30:00+02:00", "url": "a\/b", "body": "{\"city\":\"K\\u00f6ln\"}"}`}\r\n`,
 );
 
@@ -64,6 +65,11 @@ const conditionsCompareDecodedValuesExactly = (user) =>
     ['items[0].sku = b', false],
     ['items.sku != b', false],
     ['at < 2026-01-31T11:00:00Z', true],
+    ['at = 2026-01-31T10:30Z', true],
+    ['at = "2026-01-31T10:30Z"', false],
+    ['fine > 2026-01-31T12:30Z and fine != 2026-01-31T12:30:00.000500001Z', true],
+    ['to ~ zürich', true],
+    [`deep${'[0]'.repeat(10)}.x = 1`, false],
     ['paid = true and zip = 007', false],
     ['paid = true AND zip = 1 or total > 1', true],
   ]);
@@ -81,6 +87,10 @@ function conditionsThatAreNotUnderstoodAreRefused(user) {
     'a = 1 and',
     'a = "b',
     'a > 10k',
+    'a > 2026-02-31',
+    'a = “b”',
+    'a = .5',
+    `a =${' '.repeat(20_000)}b\nc`,
     '(a = 1)',
   ];
   return check(
@@ -100,6 +110,7 @@ const valuesThatCannotBeComparedAreCounted = (user) =>
     [
       ['name > 1', true],
       ['total > 2026-01-01', true],
+      ['digits < 2026-06-01', true],
       ['total > 2', false],
     ],
   );
@@ -129,6 +140,9 @@ const csvCellsStayText = (user) =>
     ...['=1+1', '+1', '-1+1', '@A1', '\tx', ' =1', '＝1', '007', '12e3', '9007199254740993'].map((text) => [text, `"'${text}"`]),
     ...['1234567890.123456789', '1.5e3', '01.5', '1,000', '12:30'].map((text) => [text, `"'${text}"`]),
     ['-1.5', '-1.5'],
+    ['a;=1+1; @b;"+1;-1+1;', `"a;'=1+1;' @b;'""+1;'-1+1;"`],
+    ['a\r\n=1+1', `"a\r\n'=1+1"`],
+    ['a; b=1;-2;\n  -1,\n  "@c"', '"a; b=1;-2;\n  -1,\n  ""@c"""'],
     ['a,"b"\nü', '"a,""b""\nü"'],
   ]);
 

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // The language of the filter "Field". Whatever could mean something else is refused, because "0 matches" would be believed.
 
+import { withLetters } from '../lib/json.js';
 import { PATH, parsePath, QUOTED, unquoted } from './fields.js';
 
 /** @typedef {{path: FieldPath, holds: (values: string[]) => boolean | undefined}} Condition undefined if a value cannot be compared */
 
-const CONDITION = new RegExp(String.raw`(${PATH})\s*([=!<>~]+)\s*(${QUOTED}|.+?)(?:\s+(and|or)\s+|$)`, 'giuy');
+const CONDITION = new RegExp(String.raw`(${PATH})\s*([=!<>~]+)\s*(${QUOTED}|\S.*?(?<!\s))(?:\s+(and|or)\s+|$)`, 'giuy');
 const WHOLLY_QUOTED = new RegExp(`^(?:${QUOTED})$`);
-const NEEDS_QUOTES = /[=<>~|*,;"[\]{}]|&&|\S\(|^['!(]|^(and|or|not)\s|\s(and|or)$/i;
+const NEEDS_QUOTES = /[=<>~|*,;"[\]{}]|&&|\S\(|^['!(“„‘]|^-?\.\d+$|^(and|or|not)\s|\s(and|or)$/i;
 const URL_OR_BASE64 = /^(\w+:\/\/[^\s*]+|[\w+/-]+==?)$/;
 const KEYWORD = /^(and|or|not) | (and|or|not)( |$)/i;
 const NUMBER = /^(-?(?:0|[1-9]\d*))(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:[\d:.]+)(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
 /** In 1973. The unit of an earlier time is ambiguous. */
 const TIME_MS_MIN = 1e11;
+/** In 2286. A larger number may be a date's digits, such as 20260131123000. */
+const TIME_MS_MAX = 1e13;
 /** @type {Record<string, number[]>} the signs of a comparison that each operator accepts */
 const SIGNS = { '<': [-1], '<=': [-1, 0], '>': [1], '>=': [0, 1] };
 
@@ -44,9 +47,21 @@ function compareNumbers(...texts) {
  */
 function timeMs(text) {
   const [, day, time = '00:00', zone = 'Z'] = TIME.exec(text) ?? [];
+  // Date.parse takes February 31 for a day in March.
+  if (day && new Date(day).getUTCDate() !== Number(day.slice(-2))) return Number.NaN;
   if (day) return Date.parse(`${day}T${time}${zone.length === 3 ? `${zone}:00` : zone}`);
   const number = Number(NUMBER.exec(text)?.[0]);
-  return [number * 1e3, number, number / 1e3, number / 1e6].find((ms) => ms >= TIME_MS_MIN && ms < 1e3 * TIME_MS_MIN) ?? Number.NaN;
+  return [number * 1e3, number, number / 1e3, number / 1e6].find((ms) => ms >= TIME_MS_MIN && ms < TIME_MS_MAX) ?? Number.NaN;
+}
+
+/**
+ * The sign of the difference; NaN unless both are times.
+ * @param {string[]} texts
+ */
+function compareTimes(...texts) {
+  // Date.parse drops the digits below a millisecond.
+  const [x, y] = texts.map((text) => ({ ms: timeMs(text), rest: Number(`0.${/:\d\d\.\d{3}(\d+)/.exec(text)?.[1] ?? 0}`) }));
+  return Math.sign(x.ms - y.ms + (x.rest - y.rest));
 }
 
 /**
@@ -64,12 +79,13 @@ function comparison(operator, written) {
   if (operator === '~') return (text) => spellings.some((each) => text.toLowerCase().includes(each.toLowerCase()));
   const signs = SIGNS[operator];
   const literal = /^(true|false|null)$/i.test(written) && written.toLowerCase();
-  if (!signs) return (text) => spellings.includes(text) || text === literal || compareNumbers(text, written) === 0;
+  const compare = TIME.test(written) ? compareTimes : compareNumbers;
+  if (!signs) return (text) => spellings.includes(text) || text === literal || compare(text, written) === 0;
   /** @param {number} sign */
   const accepts = (sign) => (Number.isNaN(sign) ? undefined : signs.includes(sign));
   if (NUMBER.test(wanted)) return (text) => accepts(compareNumbers(text.replace(/^0+(?=\d)/, ''), wanted));
   if (Number.isNaN(timeMs(wanted))) throw refusal(`${operator} needs a number, or a time such as 2026-01-31T12:30:00Z.`);
-  return (text) => accepts(Math.sign(timeMs(text) - timeMs(wanted)));
+  return (text) => accepts(compareTimes(text, wanted));
 }
 
 /**
@@ -85,7 +101,7 @@ export function parseConditions(text) {
     const fits = comparison(operator, written);
     /** @param {string[]} values */
     const holds = (values) => {
-      const results = values.map((json) => fits(unquoted(json).normalize()) ?? (json === 'null' ? false : undefined));
+      const results = values.map((json) => fits(unquoted(withLetters(json)).normalize()) ?? (json === 'null' ? false : undefined));
       if (results.includes(true)) return operator !== '!=';
       return results.includes(undefined) ? undefined : operator === '!=';
     };

@@ -10,6 +10,8 @@ const FILE_CHARS_MAX = 100_000_000;
 /** Spreadsheets keep 15 digits. */
 const SAFE_NUMBER = /^-?(?!(\.?\d){16})(0|[1-9]\d*)(\.\d+)?$/;
 const FORMULA = /^[\t\r\n]|^[\s\p{C}]*[=+@＝＋－＠-]/u;
+/** A spreadsheet that splits at semicolons ignores our quotes, so a cell begins after each semicolon and line break. */
+const BEFORE_INNER_FORMULA = /[;\r\n](?! *-\d[\d.,]*[;\r\n])(?="*(?:(?![\r\n])[\s\p{C}])*[=+@＝＋－＠-])/gu;
 /** Such as 007, 12e3, 1-2, 12:30, a long decimal or a 64-bit id. */
 const WOULD_BE_CONVERTED = /^\s*(?=\.?\d)[\d,:]*(\.[\d,]*)?((e[+-]?|[/-])\d+|%)?\s*$/i;
 
@@ -19,7 +21,8 @@ const WOULD_BE_CONVERTED = /^\s*(?=\.?\d)[\d,:]*(\.[\d,]*)?((e[+-]?|[/-])\d+|%)?
  */
 export function csvCell(text = '') {
   if (text === '' || SAFE_NUMBER.test(text)) return text;
-  return `"${FORMULA.test(text) || WOULD_BE_CONVERTED.test(text) ? "'" : ''}${text.replaceAll('"', '""')}"`;
+  const escaped = text.replace(BEFORE_INNER_FORMULA, (separator) => `${separator}'`).replaceAll('"', '""');
+  return `"${FORMULA.test(text) || WOULD_BE_CONVERTED.test(text) ? "'" : ''}${escaped}"`;
 }
 
 /** @param {(string | undefined)[]} cells */

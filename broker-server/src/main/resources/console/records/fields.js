@@ -76,7 +76,8 @@ export function valuesAt(json, names, depth = 0) {
     });
   const exact = below(names);
   if (exact.length > 0) return exact;
-  if (isArray) return members.flatMap(([, element]) => valuesAt(element, names, depth + 1));
+  // A second visit of the indexed element would multiply the work at each level.
+  if (isArray) return members.flatMap(([index, element]) => (index === names[0] ? [] : valuesAt(element, names, depth + 1)));
   return camelCase(names[0]) === names[0] ? [] : below([camelCase(names[0]), ...names.slice(1)]);
 }
 
