@@ -98,6 +98,19 @@ public final class Entry {
             payloadView());
   }
 
+  /**
+   * Whether a repair may store this entry in place of the one with that header. It must be the same
+   * entry, or one of them must be the {@link EntryKind#LOST} stand-in of the other.
+   */
+  public boolean mayReplace(EntryHeader stored) {
+    return header.equals(stored)
+        || ((kind() == EntryKind.LOST || stored.kind() == EntryKind.LOST)
+            && index() == stored.index()
+            && term() == stored.term()
+            && nextOffset() == stored.nextOffset()
+            && header.maxTimestampMs() == stored.maxTimestampMs());
+  }
+
   /** Everything but the payload. */
   public EntryHeader header() {
     return header;

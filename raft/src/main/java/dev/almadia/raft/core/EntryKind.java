@@ -17,7 +17,12 @@ public enum EntryKind {
    */
   CONTROL(5),
   /** Records of a transaction. They take no offsets; a later data entry may name them. */
-  STAGED(6);
+  STAGED(6),
+  /**
+   * Stands in for an entry that an operator has given up, because no replica could read it. It
+   * keeps that entry's index, term, next offset and time.
+   */
+  LOST(7);
 
   private final int number;
 
@@ -43,6 +48,7 @@ public enum EntryKind {
       case 4 -> LOG_START;
       case 5 -> CONTROL;
       case 6 -> STAGED;
+      case 7 -> LOST;
       default -> {
         if (number < 1) {
           throw new IllegalArgumentException("entry kind " + number);

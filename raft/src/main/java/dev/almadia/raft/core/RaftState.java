@@ -123,7 +123,7 @@ final class RaftState {
       switch (entry.kind()) {
         case CONFIG -> configs.append(entry.index(), decode(entry), restored.commitIndex());
         case LOG_START -> starts.add(entry);
-        case NOOP, DATA, CONTROL, STAGED -> {}
+        case NOOP, DATA, CONTROL, STAGED, LOST -> {}
       }
     }
     members = configs.newest().config();

@@ -5,6 +5,8 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.config.MemberTarget;
 import dev.almadia.raft.core.log.StateName;
+import dev.almadia.raft.store.Damage;
+import dev.almadia.raft.store.Repair;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
@@ -127,6 +129,25 @@ public interface RaftGroups {
    * have raced with a write, trim or truncation.
    */
   void report(long groupId, StoreException failure);
+
+  /** The entries of the local replica that are known to be unreadable, ascending. */
+  default List<Damage> damage(long groupId) {
+    return List.of();
+  }
+
+  /** The ids of the groups that have {@link #damage}, ascending. */
+  default List<Long> withDamage() {
+    return List.of();
+  }
+
+  /**
+   * Stores copies of unreadable entries, whether or not the replica runs.
+   *
+   * @return completed when the round is synced; only a read proves that the store took them
+   */
+  default CompletableFuture<Void> repair(Repair repair) {
+    throw new UnsupportedOperationException();
+  }
 
   /**
    * The piece of a large state that starts at this byte, for a follower that was told its name.

@@ -56,10 +56,52 @@ public interface LogStore extends AutoCloseable {
   List<RestoredGroup> restore();
 
   /**
-   * Entries {@code fromIndex} to at most {@code toIndex} (inclusive), consecutive, at least one, as
-   * many as fit into {@code maxBytes} of {@link Entry#costBytes}.
+   * Tries again to restore a group that was restored as damaged, after a repair or a good read. An
+   * intact result ends the group's fault, so it takes writes again. Any thread; it blocks.
    *
-   * @throws StoreException NOT_FOUND if fromIndex is not in the log; CORRUPT if an entry is damaged
+   * @throws StoreException NOT_FOUND if the group is not here, or has no fault
+   */
+  default RestoredGroup restore(long groupId) {
+    throw new StoreException(StoreException.Reason.NOT_FOUND, "group " + groupId + " has no fault");
+  }
+
+  /**
+   * Reads entries from the device, past all caches, and goes on behind those that fail. It tries at
+   * least one. An entry outside of the log is not damaged. Any thread; it blocks.
+   *
+   * @param maxBytes about how much it reads
+   * @throws StoreException EXHAUSTED if it is to be repeated later
+   */
+  default Probe probe(long groupId, long fromIndex, long toIndex, long maxBytes) {
+    try {
+      return new Probe(fromIndex + read(groupId, fromIndex, toIndex, maxBytes).size(), List.of());
+    } catch (StoreException e) {
+      return switch (e.reason()) {
+        case CORRUPT, IO ->
+            new Probe(
+                fromIndex + 1,
+                List.of(new Damage(groupId, fromIndex, fromIndex, String.valueOf(e.getMessage()))));
+        case NOT_FOUND, NEWER_VERSION -> new Probe(fromIndex + 1, List.of());
+        case EXHAUSTED, WRONG_DIRECTORY, LOCKED -> throw e;
+      };
+    }
+  }
+
+  /**
+   * Removes and returns the damage that the store has met by itself: at the start, in the scrub or
+   * in a compaction. A range may be too wide, until {@link #probe} narrows it. It does not block.
+   */
+  default List<Damage> takeDamage() {
+    return List.of();
+  }
+
+  /**
+   * Entries {@code fromIndex} to at most {@code toIndex} (inclusive), consecutive, at least one, as
+   * many as fit into {@code maxBytes} of {@link Entry#costBytes}. They end before the first one
+   * that cannot be read.
+   *
+   * @throws StoreException NOT_FOUND if fromIndex is not in the log; CORRUPT or IO, with the {@link
+   *     StoreException#index}, if that entry cannot be read
    */
   List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes);
 

@@ -27,6 +27,7 @@ public final class StoreException extends RuntimeException {
   }
 
   private final Reason reason;
+  private long index;
 
   public StoreException(Reason reason, String message) {
     super(message);
@@ -37,6 +38,17 @@ public final class StoreException extends RuntimeException {
   public StoreException(Reason reason, String message, Throwable cause) {
     super(message, cause);
     this.reason = reason;
+  }
+
+  /** Names the entry that could not be read. Call it before the exception is thrown. */
+  public StoreException at(long index) {
+    this.index = index;
+    return this;
+  }
+
+  /** The entry that could not be read; 0 if the failure is not that of a stored entry. */
+  public long index() {
+    return index;
   }
 
   public Reason reason() {

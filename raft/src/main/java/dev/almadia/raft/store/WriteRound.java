@@ -11,5 +11,11 @@ import java.util.List;
  *     last round from damage
  * @param groups at most one per group
  * @param sync whether the round must be on stable storage when the write returns
+ * @param repairs applied after the groups' changes, also to replicas that were restored as damaged
  */
-public record WriteRound(long number, List<GroupWrite> groups, boolean sync) {}
+public record WriteRound(long number, List<GroupWrite> groups, boolean sync, List<Repair> repairs) {
+  /** A round without repairs. */
+  public WriteRound(long number, List<GroupWrite> groups, boolean sync) {
+    this(number, groups, sync, List.of());
+  }
+}

@@ -100,7 +100,11 @@ public enum Feature {
   /** The schema registry, checked topics, and bindings that name subjects. */
   SCHEMAS("schemas", 3),
   /** Mirrors, their entries with gaps, and copied offsets of groups. */
-  MIRRORS("mirrors", 3);
+  MIRRORS("mirrors", 3),
+  /** A damaged entry is copied from any replica that has it. */
+  ENTRY_REPAIRS("entry-repairs", 4),
+  /** A batch that no replica can read can be given up. */
+  LOST_BATCHES("lost-batches", 4);
 
   private final String apiName;
   private final int level;

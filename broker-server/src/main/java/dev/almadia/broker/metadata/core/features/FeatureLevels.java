@@ -6,7 +6,8 @@ import java.util.List;
 /** The feature levels that this software has, and the versions that brought them. */
 public final class FeatureLevels {
   /** First version of each level, from level 0 on. */
-  private static final List<String> FIRST_VERSIONS = List.of("0.1.0", "0.2.0", "0.3.0", "0.4.0");
+  private static final List<String> FIRST_VERSIONS =
+      List.of("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0");
 
   /** Highest level that this software has. */
   public static final int NEWEST = FIRST_VERSIONS.size() - 1;
