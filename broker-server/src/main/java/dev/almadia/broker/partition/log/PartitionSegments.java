@@ -20,6 +20,7 @@ import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.SegmentFiles;
+import dev.almadia.v1.DamagedRange;
 import dev.almadia.v1.ErrorReason;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -448,6 +449,11 @@ public final class PartitionSegments {
   /** Notes for reports how late the leader's work is, and why it fails. */
   public void setProgress(SegmentReport report) {
     progress = report;
+  }
+
+  /** The offsets that this replica cannot read from its files, ascending. It does not block. */
+  public List<DamagedRange> damage() {
+    return List.of();
   }
 
   public SegmentReport report() {

@@ -99,6 +99,10 @@ public final class SegmentJobs implements AutoCloseable {
     return copies;
   }
 
+  public SegmentLosses losses() {
+    return new SegmentLosses();
+  }
+
   public ListedSources sources() {
     return sources;
   }
