@@ -16,6 +16,9 @@ public interface DiskWatcher {
    */
   void onRound(List<GroupChange> changes, boolean synced);
 
+  /** A repair in the newest round has written an entry again. */
+  default void onRewritten(Rewrite rewrite) {}
+
   /** All rounds so far are on stable storage, without a new one. */
   default void onSynced() {}
 

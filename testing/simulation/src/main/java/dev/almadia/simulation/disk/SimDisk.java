@@ -4,6 +4,7 @@ package dev.almadia.simulation.disk;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.store.GroupWrite;
+import dev.almadia.raft.store.Repair;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import dev.almadia.raft.store.WriteRound;
@@ -43,7 +44,7 @@ public final class SimDisk {
   private final SimSegments segments;
   private final long capacityBytes;
   private final TreeMap<Long, StoredGroup> groups = new TreeMap<>();
-  private final Deque<List<GroupChange>> unsynced = new ArrayDeque<>();
+  private final Deque<Written> unsynced = new ArrayDeque<>();
   private final List<DiskWatcher> watchers = new ArrayList<>();
   private @Nullable SimLogStore opened;
   private @Nullable ContractBroken contractBroken;
@@ -75,6 +76,8 @@ public final class SimDisk {
   private @Nullable WriteRound unsettled;
 
   private boolean unsettledSync;
+
+  private record Written(List<GroupChange> changes, List<Rewrite> rewrites) {}
 
   public record Backup(
       String incarnation,
@@ -234,7 +237,13 @@ public final class SimDisk {
 
   private void loseBehind(int kept) {
     while (unsynced.size() > kept) {
-      List<GroupChange> lost = unsynced.removeLast();
+      Written round = unsynced.removeLast();
+      for (int i = round.rewrites().size() - 1; i >= 0; i--) {
+        Rewrite rewrite = round.rewrites().get(i);
+        group(rewrite.groupId()).undo(rewrite);
+        usedBytes -= bytesAdded(rewrite);
+      }
+      List<GroupChange> lost = round.changes();
       rounds--;
       for (GroupChange change : lost) {
         if (change.created()) {
@@ -325,6 +334,12 @@ public final class SimDisk {
             write.reset() == null || round.sync(), groupId, "is reset in an unsynced round");
         StoredGroup.check(groups.get(groupId), write, damaged.contains(groupId));
       }
+      for (Repair repair : round.repairs()) {
+        for (Entry copy : repair.entries()) {
+          ContractBroken.check(
+              copy.isIntact(repair.groupId()), repair.groupId(), "the copy ", copy, " is damaged");
+        }
+      }
     } catch (ContractBroken e) {
       noteBroken(e);
       throw e;
@@ -349,18 +364,26 @@ public final class SimDisk {
       usedBytes += bytesAdded(change);
       changes.add(change);
     }
-    unsynced.add(changes);
+    List<Rewrite> rewrites = new ArrayList<>();
+    for (Repair repair : round.repairs()) {
+      if (groups.containsKey(repair.groupId())) {
+        rewrites.addAll(group(repair.groupId()).repair(repair));
+      }
+    }
+    rewrites.forEach(rewrite -> usedBytes += bytesAdded(rewrite));
+    unsynced.add(new Written(changes, rewrites));
     rounds++;
     if (synced) {
       markAllSynced();
     }
     watchers.forEach(watcher -> watcher.onRound(changes, synced));
+    watchers.forEach(watcher -> rewrites.forEach(watcher::onRewritten));
   }
 
   private void markAllSynced() {
     hole |= onlyShown;
-    for (List<GroupChange> changes : unsynced) {
-      for (GroupChange change : changes) {
+    for (Written round : unsynced) {
+      for (GroupChange change : round.changes()) {
         group(change.groupId()).markSynced();
       }
     }
@@ -398,7 +421,15 @@ public final class SimDisk {
       bytes += ROW_COST_BYTES + bytes(write.entries());
       bytes += checkpoint == null ? 0 : ROW_COST_BYTES + checkpoint.state().length;
     }
+    for (Repair repair : round.repairs()) {
+      bytes += bytes(repair.entries());
+    }
     return bytes;
+  }
+
+  private static long bytesAdded(Rewrite rewrite) {
+    return (long) rewrite.after().header().payloadBytes()
+        - rewrite.before().header().payloadBytes();
   }
 
   private static long bytesAdded(GroupChange change) {
@@ -543,6 +574,23 @@ public final class SimDisk {
     failNextSync = false;
     free();
     normal();
+    endPassingErrors();
+  }
+
+  /** Makes the row with an entry's payload unreadable. Its header has another row. */
+  public void damagePayload(long groupId, long index, Flaw flaw) {
+    group(groupId).harm(index, false, flaw);
+  }
+
+  /** Makes the row of an entry's header unreadable. The row with the payload has a copy. */
+  public void damageHeader(long groupId, long index, Flaw flaw) {
+    group(groupId).harm(index, true, flaw);
+  }
+
+  /** Ends each {@link Flaw#PASSING_ERROR}. */
+  public void endPassingErrors() {
+    groups.values().forEach(StoredGroup::endPassingErrors);
+    segments.endPassingErrors();
   }
 
   /**
@@ -589,7 +637,7 @@ public final class SimDisk {
         i++) {
       bytes += ROW_COST_BYTES + (header ? 0 : group.entry(i).header().payloadBytes());
       if (i == index || (bytes <= BLOCK_BYTES && filter.mayHarm(group.groupId(), i))) {
-        group.harm(i, header);
+        group.harm(i, header, Flaw.WRONG_BYTES);
       }
     }
   }

@@ -6,8 +6,10 @@ import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.core.log.TermRun;
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.Probe;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.ScrubStep;
 import dev.almadia.raft.store.StoreException;
@@ -22,16 +24,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process's log store on a {@link SimDisk}. It reads the same rows in the same order as the
- * real store, so the same calls detect corruption. One thread.
+ * One process's log store on a {@link SimDisk}. It depends on the same rows as the real store, so
+ * the same calls meet damage. One thread.
  */
 public final class SimLogStore implements LogStore {
+  private static final int SCRUB_BLUR_ENTRIES = 8;
+
   private final SimDisk disk;
   private final long openedRound;
   private final Map<Long, String> damages = new TreeMap<>();
 
-  /** Replica ids by group, in whose logs the scrub has found damage. */
-  private final Map<Long, Integer> harmed = new TreeMap<>();
+  /** What the start and the scrub have met, until it is taken. */
+  private final List<Damage> met = new ArrayList<>();
 
   private long lastNumber;
   private boolean closed;
@@ -92,15 +96,14 @@ public final class SimLogStore implements LogStore {
   /** Reads what the real store reads of each Raft group when it opens. */
   void loadDamages() {
     for (StoredGroup group : disk.groups()) {
-      if (!group.isDestroyed() && group.holds(group.lastIndex())) {
-        note(
-            group,
-            () -> {
-              readEntry(group, group.lastIndex());
-              readHeader(group, group.firstIndex());
-              readHeader(group, group.lastIndex());
-            });
-      }
+      note(group, () -> readEnds(group));
+    }
+  }
+
+  private static void readEnds(StoredGroup group) {
+    if (group.holds(group.lastIndex())) {
+      readEntry(group, group.lastIndex());
+      readHeader(group, group.firstIndex());
     }
   }
 
@@ -109,6 +112,7 @@ public final class SimLogStore implements LogStore {
       reads.run();
     } catch (StoreException e) {
       damages.put(group.groupId(), String.valueOf(e.getMessage()));
+      met.addAll(damageIn(group, e.index(), e.index()));
     }
   }
 
@@ -125,6 +129,24 @@ public final class SimLogStore implements LogStore {
     damages.forEach(
         (groupId, damage) -> restored.add(new RestoredGroup(groupId, damage, selfIdOf(groupId))));
     return restored;
+  }
+
+  @Override
+  public RestoredGroup restore(long groupId) {
+    StoredGroup group = reading(groupId);
+    if (damages.remove(groupId) == null) {
+      throw new StoreException(Reason.NOT_FOUND, "group " + groupId + " has no fault");
+    }
+    note(
+        group,
+        () -> {
+          readEnds(group);
+          logOf(group);
+        });
+    String damage = damages.get(groupId);
+    return damage == null
+        ? new RestoredGroup(groupId, logOf(group))
+        : new RestoredGroup(groupId, damage, group.selfId());
   }
 
   private int selfIdOf(long groupId) {
@@ -177,6 +199,9 @@ public final class SimLogStore implements LogStore {
     List<Entry> found = new ArrayList<>();
     long bytes = 0;
     for (long index = fromIndex; index <= Math.min(toIndex, group.lastIndex()); index++) {
+      if (group.isEntryBad(index) && !found.isEmpty()) {
+        break;
+      }
       Entry entry = readEntry(group, index);
       bytes += entry.costBytes();
       if (bytes > maxBytes && !found.isEmpty()) {
@@ -185,6 +210,45 @@ public final class SimLogStore implements LogStore {
       found.add(entry);
     }
     return found;
+  }
+
+  @Override
+  public Probe probe(long groupId, long fromIndex, long toIndex, long maxBytes) {
+    checkOpen();
+    long end = toIndex == Long.MAX_VALUE ? toIndex : toIndex + 1;
+    StoredGroup group = disk.find(groupId);
+    if (group == null) {
+      return new Probe(end, List.of());
+    }
+    long first = Math.max(fromIndex, group.firstIndex());
+    long last = Math.min(toIndex, group.lastIndex());
+    long next = first;
+    for (long bytes = 0; next <= last && (next == first || bytes < maxBytes); next++) {
+      bytes += group.entry(next).costBytes();
+    }
+    return new Probe(next > last ? end : next, damageIn(group, first, next - 1));
+  }
+
+  private static List<Damage> damageIn(StoredGroup group, long fromIndex, long toIndex) {
+    List<Damage> ranges = new ArrayList<>();
+    long index = fromIndex;
+    while (index <= toIndex) {
+      long first = index;
+      Flaw flaw = group.isEntryBad(index) ? group.entryFlaw(index) : group.headerFlaw(index);
+      if (flaw != null) {
+        while (index < toIndex && group.isBad(index + 1)) {
+          index++;
+        }
+        ranges.add(
+            new Damage(
+                group.groupId(),
+                first,
+                index,
+                String.valueOf(failure(flaw, group, first).getMessage())));
+      }
+      index++;
+    }
+    return ranges;
   }
 
   @Override
@@ -221,42 +285,38 @@ public final class SimLogStore implements LogStore {
     return digest.value();
   }
 
-  /**
-   * Binary search that asks for the same rows as the real one, so that it meets the same damage.
-   */
+  /** A binary search that fails only if the answer depends on an unreadable header. */
   private static long firstIndex(StoredGroup group, long low, Predicate<EntryHeader> condition) {
-    long high = group.lastIndex();
-    if (low > high || !condition.test(readHeader(group, high))) {
-      return 0;
-    }
     long below = low;
-    long found = high;
+    long found = group.lastIndex() + 1;
     while (below < found) {
       long middle = below + (found - below) / 2;
-      if (condition.test(readHeader(group, middle))) {
+      if (condition.test(group.entry(middle).header())) {
         found = middle;
       } else {
         below = middle + 1;
       }
     }
-    return found;
+    if (found > low) {
+      readHeader(group, found - 1);
+    }
+    return group.holds(found) ? readHeader(group, found).index() : 0;
   }
 
   private static Entry readEntry(StoredGroup group, long index) {
-    checkSound(!group.isEntryBad(index), group, index, "checksum of the entry is wrong");
+    Flaw flaw = group.entryFlaw(index);
+    if (flaw != null) {
+      throw failure(flaw, group, index);
+    }
     return group.entry(index);
   }
 
   private static EntryHeader readHeader(StoredGroup group, long index) {
-    checkSound(!group.isHeaderBad(index), group, index, "checksum of the header is wrong");
-    return group.entry(index).header();
+    return (group.isHeaderBad(index) ? readEntry(group, index) : group.entry(index)).header();
   }
 
-  private static void checkSound(boolean sound, StoredGroup group, long index, String what) {
-    if (!sound) {
-      throw new StoreException(
-          Reason.CORRUPT, "group " + group.groupId() + ", index " + index + ": " + what);
-    }
+  private static StoreException failure(Flaw flaw, StoredGroup group, long index) {
+    return flaw.failure("group " + group.groupId() + ", index " + index).at(index);
   }
 
   private static void checkHolds(StoredGroup group, long index) {
@@ -276,10 +336,6 @@ public final class SimLogStore implements LogStore {
 
   private StoredGroup reading(long groupId) {
     checkOpen();
-    String damage = damages.get(groupId);
-    if (damage != null) {
-      throw new StoreException(Reason.CORRUPT, "group " + groupId + " is damaged: " + damage);
-    }
     StoredGroup group = disk.find(groupId);
     if (group == null || group.isDestroyed()) {
       throw new StoreException(Reason.NOT_FOUND, "group " + groupId + " is not here");
@@ -304,23 +360,30 @@ public final class SimLogStore implements LogStore {
     for (StoredGroup group : disk.groups()) {
       if (group.groupId() >= from && !group.isDestroyed()) {
         long readBytes = 0;
-        boolean isBad = false;
         for (long index = group.firstIndex(); index <= group.lastIndex(); index++) {
           readBytes += group.entry(index).costBytes();
-          isBad |= group.isEntryBad(index) || group.isHeaderBad(index);
         }
-        if (isBad) {
-          harmed.put(group.groupId(), group.selfId());
+        List<Damage> found = damageIn(group, group.firstIndex(), group.lastIndex());
+        // A table tells only between which keys a bad block lies.
+        for (Damage one : found) {
+          met.add(
+              new Damage(
+                  one.groupId(),
+                  Math.max(group.firstIndex(), one.fromIndex() - SCRUB_BLUR_ENTRIES),
+                  Math.min(group.lastIndex(), one.toIndex() + SCRUB_BLUR_ENTRIES),
+                  one.cause()));
         }
-        return new ScrubStep(Long.toString(group.groupId() + 1), readBytes, isBad ? 1 : 0);
+        return new ScrubStep(Long.toString(group.groupId() + 1), readBytes, found.size());
       }
     }
     return new ScrubStep(null, 0, 0);
   }
 
   @Override
-  public Map<Long, Integer> harmedReplicas() {
-    return harmed;
+  public List<Damage> takeDamage() {
+    List<Damage> taken = List.copyOf(met);
+    met.clear();
+    return taken;
   }
 
   @Override

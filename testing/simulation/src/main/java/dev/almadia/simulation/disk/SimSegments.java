@@ -35,6 +35,9 @@ public final class SimSegments implements SegmentFiles {
   /** The name of a file. */
   public record Name(long groupId, String name) {}
 
+  /** A byte that the device refuses to read. */
+  private record BadByte(int position, Flaw flaw) {}
+
   private static final Comparator<Name> ORDER =
       Comparator.comparingLong(Name::groupId).thenComparing(Name::name);
 
@@ -44,6 +47,7 @@ public final class SimSegments implements SegmentFiles {
   private final SortedMap<Name, byte[]> deleted = new TreeMap<>(ORDER);
   private final List<Watcher> watchers = new ArrayList<>();
   private final Map<Long, Runnable> atNextFile = new TreeMap<>();
+  private final Map<Name, BadByte> badBytes = new TreeMap<>(ORDER);
   private long bytes;
   private int refusalsLeft;
 
@@ -94,6 +98,7 @@ public final class SimSegments implements SegmentFiles {
       public void finish() {
         byte[] whole = content.toByteArray();
         put(new Name(groupId, name), whole);
+        badBytes.remove(new Name(groupId, name));
         watchers.forEach(watcher -> watcher.finished(groupId, name, whole));
       }
 
@@ -115,6 +120,10 @@ public final class SimSegments implements SegmentFiles {
           content == null ? StoreException.Reason.NOT_FOUND : StoreException.Reason.CORRUPT,
           name + " lacks that range");
     }
+    BadByte bad = badBytes.get(new Name(groupId, name));
+    if (bad != null && bad.position() >= position && bad.position() < position + length) {
+      throw bad.flaw().failure(name);
+    }
     return Arrays.copyOfRange(content, (int) position, (int) position + length);
   }
 
@@ -131,7 +140,10 @@ public final class SimSegments implements SegmentFiles {
   /** Whether the disk has this segment with its right bytes. */
   public boolean hasIntact(long groupId, Segment segment) {
     byte[] content = files.get(new Name(groupId, segment.getName()));
-    return content != null && ByteSlice.of(content).crc32c() == segment.getCrc32C();
+    BadByte bad = badBytes.get(new Name(groupId, segment.getName()));
+    return content != null
+        && (bad == null || bad.flaw() == Flaw.PASSING_ERROR)
+        && ByteSlice.of(content).crc32c() == segment.getCrc32C();
   }
 
   /** Makes the next so many new files fail. */
@@ -141,9 +153,24 @@ public final class SimSegments implements SegmentFiles {
 
   /** Changes one bit of a file. */
   public void flipBit(long groupId, String name) {
-    byte[] content = Objects.requireNonNull(files.get(new Name(groupId, name))).clone();
-    content[random.below(content.length)] ^= (byte) (1 << random.below(Byte.SIZE));
-    put(new Name(groupId, name), content);
+    int length = Objects.requireNonNull(files.get(new Name(groupId, name))).length;
+    damage(groupId, name, random.below(length), Flaw.WRONG_BYTES);
+  }
+
+  /** Damages one byte of a file. A file has at most one place with read errors: the first. */
+  public void damage(long groupId, String name, int position, Flaw flaw) {
+    Name file = new Name(groupId, name);
+    if (flaw == Flaw.WRONG_BYTES) {
+      byte[] content = Objects.requireNonNull(files.get(file)).clone();
+      content[position] ^= (byte) (1 << random.below(Byte.SIZE));
+      put(file, content);
+    } else {
+      badBytes.putIfAbsent(file, new BadByte(position, flaw));
+    }
+  }
+
+  void endPassingErrors() {
+    badBytes.values().removeIf(bad -> bad.flaw() == Flaw.PASSING_ERROR);
   }
 
   public Set<Name> names() {
@@ -171,6 +198,7 @@ public final class SimSegments implements SegmentFiles {
   /** Replaces all files. */
   void putBack(Map<Name, byte[]> backup) {
     files.clear();
+    badBytes.clear();
     deleted.clear();
     bytes = 0;
     backup.forEach(this::put);

@@ -14,10 +14,12 @@ import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.LogReset;
 import dev.almadia.raft.store.NewReplica;
+import dev.almadia.raft.store.Repair;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,10 +32,10 @@ public final class StoredGroup {
   private LogOrigin origin;
   private final List<Entry> entries = new ArrayList<>();
 
-  /** Only asked for members, never walked through. */
-  private final Set<EntryId> badEntries = new HashSet<>();
+  /** Their order is never used. */
+  private final Map<EntryId, Flaw> badEntries = new HashMap<>();
 
-  private final Set<EntryId> badHeaders = new HashSet<>();
+  private final Map<EntryId, Flaw> badHeaders = new HashMap<>();
   private HardState hardState = HardState.INITIAL;
   private HardState syncedHardState = HardState.INITIAL;
   private long commitIndex;
@@ -55,8 +57,8 @@ public final class StoredGroup {
     StoredGroup copy = new StoredGroup(groupId, replica, former == null ? null : former.copy());
     copy.origin = origin;
     copy.entries.addAll(entries);
-    copy.badEntries.addAll(badEntries);
-    copy.badHeaders.addAll(badHeaders);
+    copy.badEntries.putAll(badEntries);
+    copy.badHeaders.putAll(badHeaders);
     copy.hardState = hardState;
     copy.syncedHardState = syncedHardState;
     copy.commitIndex = commitIndex;
@@ -170,18 +172,68 @@ public final class StoredGroup {
     return index >= firstIndex() && index <= lastIndex();
   }
 
-  /** Whether reads of the entry give CORRUPT. */
+  /** Whether the row of the whole entry is unreadable. */
   public boolean isEntryBad(long index) {
-    return !badEntries.isEmpty() && badEntries.contains(entry(index).id());
+    return entryFlaw(index) != null;
   }
 
-  /** Whether reads of the header give CORRUPT. */
+  /** Whether the row of the header is unreadable. */
   public boolean isHeaderBad(long index) {
-    return !badHeaders.isEmpty() && badHeaders.contains(entry(index).id());
+    return headerFlaw(index) != null;
   }
 
-  void harm(long index, boolean header) {
-    boolean unused = (header ? badHeaders : badEntries).add(entry(index).id());
+  /** Whether either row is unreadable. */
+  public boolean isBad(long index) {
+    return isEntryBad(index) || isHeaderBad(index);
+  }
+
+  /** Why the row of the whole entry is unreadable; null if it is readable. */
+  public @Nullable Flaw entryFlaw(long index) {
+    return badEntries.isEmpty() ? null : badEntries.get(entry(index).id());
+  }
+
+  @Nullable Flaw headerFlaw(long index) {
+    return badHeaders.isEmpty() ? null : badHeaders.get(entry(index).id());
+  }
+
+  /** The indexes of the entries with an unreadable row, ascending. */
+  public List<Long> badIndexes() {
+    return badEntries.isEmpty() && badHeaders.isEmpty()
+        ? List.of()
+        : LongStream.rangeClosed(firstIndex(), lastIndex()).filter(this::isBad).boxed().toList();
+  }
+
+  /** A lasting flaw is never replaced, so no passing one can end it. */
+  void harm(long index, boolean header, Flaw flaw) {
+    (header ? badHeaders : badEntries)
+        .merge(entry(index).id(), flaw, (old, added) -> old == Flaw.PASSING_ERROR ? added : old);
+  }
+
+  void endPassingErrors() {
+    badEntries.values().removeIf(Flaw.PASSING_ERROR::equals);
+    badHeaders.values().removeIf(Flaw.PASSING_ERROR::equals);
+  }
+
+  /** Writes the copies that fit. Where no header is readable, it trusts the caller. */
+  List<Rewrite> repair(Repair repair) {
+    List<Rewrite> rewrites = new ArrayList<>();
+    for (Entry copy : repair.entries()) {
+      long index = copy.index();
+      if (repair.replicaId() == selfId()
+          && holds(index)
+          && (copy.mayReplace(entry(index).header())
+              || (isEntryBad(index) && isHeaderBad(index)))) {
+        Entry before = entries.set(placeOf(index), copy);
+        rewrites.add(
+            new Rewrite(
+                groupId,
+                before,
+                copy,
+                badEntries.remove(before.id()),
+                badHeaders.remove(before.id())));
+      }
+    }
+    return rewrites;
   }
 
   List<Entry> entries() {
@@ -470,6 +522,13 @@ public final class StoredGroup {
     hardState = change.hardStateBefore();
     commitIndex = change.commitIndexBefore();
     checkpoint = change.checkpointBefore();
+  }
+
+  void undo(Rewrite rewrite) {
+    Entry before = rewrite.before();
+    entries.set(placeOf(before.index()), before);
+    badEntries.compute(before.id(), (id, flaw) -> rewrite.entryFlaw());
+    badHeaders.compute(before.id(), (id, flaw) -> rewrite.headerFlaw());
   }
 
   void forgetVote() {
