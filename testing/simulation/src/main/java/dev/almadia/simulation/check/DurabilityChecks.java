@@ -32,7 +32,7 @@ final class DurabilityChecks {
 
   private Known meet(int replicaId, GroupLedger ledger, Entry entry, long prevTerm) {
     Known known = ledger.meet(entry, prevTerm);
-    if (known.crc32c != entry.header().crc32c() || known.nextOffset != entry.nextOffset()) {
+    if (!known.matches(entry)) {
       violations.add(
           "G2",
           "one payload per (term, index)",

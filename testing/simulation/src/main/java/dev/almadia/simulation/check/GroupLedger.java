@@ -36,6 +36,12 @@ final class GroupLedger {
       this.prevTerm = prevTerm;
       this.nextOffset = nextOffset;
     }
+
+    /** Whether an entry with its term and index is this one, or the stand-in for it. */
+    boolean matches(Entry entry) {
+      return nextOffset == entry.nextOffset()
+          && (crc32c == entry.header().crc32c() || entry.kind() == EntryKind.LOST);
+    }
   }
 
   private static final int TERM_SHIFT = 40;

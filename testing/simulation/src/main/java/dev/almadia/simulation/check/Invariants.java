@@ -280,8 +280,7 @@ public final class Invariants {
     Known known = ledger.known(entry.term(), entry.index());
     if (ledger.committedTerm(entry.index()) != entry.term()
         || known == null
-        || known.crc32c != entry.header().crc32c()
-        || known.nextOffset != entry.nextOffset()) {
+        || !known.matches(entry)) {
       broken(
           "G2",
           "committed entries are the same everywhere",

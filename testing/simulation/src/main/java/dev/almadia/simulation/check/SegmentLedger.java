@@ -175,6 +175,7 @@ public final class SegmentLedger {
         long offset = LogStart.decode(entry.payload()).nextOffset();
         trim(offset > endOffset() ? offset : 0);
       }
+      case LOST -> records.skipTo(entry.nextOffset());
       case NOOP -> {}
     }
   }
