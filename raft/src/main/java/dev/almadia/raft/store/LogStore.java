@@ -3,8 +3,10 @@ package dev.almadia.raft.store;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.core.log.Checkpoint;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Stores the logs and hard states of all Raft groups of a broker. One thread at a time (the log
@@ -123,6 +125,11 @@ public interface LogStore extends AutoCloseable {
    * @throws StoreException NOT_FOUND, CORRUPT
    */
   EntryHeader header(long groupId, long index);
+
+  /** The stored checkpoint, also of a group that was restored as damaged, if one is readable. */
+  default Optional<Checkpoint> checkpoint(long groupId) {
+    return Optional.empty();
+  }
 
   /**
    * Index of the entry that holds this record offset: the first whose nextOffset is above it.
