@@ -6,6 +6,7 @@ import dev.almadia.broker.cluster.core.AdminPlanner;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.Operations;
 import dev.almadia.broker.cluster.core.PlanEffects;
+import dev.almadia.broker.cluster.core.health.ZoneRules;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -116,8 +117,10 @@ final class AdminRequests {
               answer.toBuilder()
                   .clearPlan()
                   .clearBrokers()
+                  .clearWarnings()
                   .addAllBrokers(PlanEffects.of(made.image(), made.plan(), bytes));
           made.plan().moves().forEach(move -> filled.addPlan(show(made.image(), bytes, move)));
+          ZoneRules.ofPlan(made.image(), made.plan().moves()).ifPresent(filled::addWarnings);
           if (answer.getOperation().getTotalBytes() == 0) {
             filled
                 .getOperationBuilder()

@@ -7,6 +7,7 @@ import dev.almadia.broker.cluster.core.health.HealthFacts;
 import dev.almadia.broker.cluster.core.health.MirrorFindings;
 import dev.almadia.broker.cluster.core.health.QueueRules;
 import dev.almadia.broker.cluster.core.health.WarningRules;
+import dev.almadia.broker.cluster.core.health.ZoneRules;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
@@ -146,6 +147,7 @@ final class HealthQueries {
             context.image().mirrors().size())
         .addAllAdvisories(AdvisoryRules.apply(facts.readings(), watches.flapping()))
         .addAllAdvisories(AdvisoryRules.ofSecurityMode(context.image()))
+        .addAllAdvisories(ZoneRules.ofPartitions(context.image()))
         .addAllAdvisories(QueueRules.ofCompactedTopics(context.image()))
         .build();
   }

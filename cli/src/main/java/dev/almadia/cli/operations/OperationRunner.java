@@ -59,6 +59,7 @@ public final class OperationRunner {
     if (isTable) {
       show(request.title(), plan);
     }
+    plan.getWarningsList().forEach(warning -> console.say("warning: " + warning));
     if (planned.dryRun) {
       if (!isTable) {
         new Output(console, global).one(plan, new Table());

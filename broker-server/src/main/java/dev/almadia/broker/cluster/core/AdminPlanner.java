@@ -18,6 +18,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.broker.metadata.core.placement.RebalancePlan;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.broker.metadata.core.placement.Zones;
 import dev.almadia.broker.metadata.core.topics.RestoreAdvice;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.internal.v1.GroupTarget;
@@ -152,7 +153,7 @@ public final class AdminPlanner {
       if (partition.wants(brokerId)) {
         List<Integer> after =
             placement.refit(placed, placed.topic().replicationFactor(), Set.of(brokerId));
-        if (after != null) {
+        if (after != null && Zones.awaited(image, partition, after, Set.of(brokerId)).isEmpty()) {
           plan.add(new Move(partition.raftGroupId(), partition.replicas(), after));
         }
       }

@@ -145,10 +145,18 @@ final class Blockers {
 
   /** Adds a partition that has reached its target and must move again. */
   private void settled(PartitionOfTopic placed) {
-    if (planner.next(placed) == null) {
+    if (planner.next(placed) != null) {
+      waits(placed);
+    } else if (planner.awaitedBy(placed).isEmpty()) {
       tooFewBrokers(placed);
     } else {
-      waits(placed);
+      add(
+          placed.resource(),
+          "NOT_ENOUGH_BROKERS",
+          "it would lose its spread over zones: brokers "
+              + planner.awaitedBy(placed)
+              + " are drained or unreachable",
+          "bring one of them back, or add a broker in their zone; if they are gone for good, decommission them too");
     }
   }
 
@@ -250,7 +258,7 @@ final class Blockers {
             "REPLICA_UNREACHABLE",
             "broker " + broker + " should get a replica but is not connected",
             "bring the broker back, decommission it, or cancel the operation; if the"
-                + " cluster chose this broker, it soon chooses another one where possible");
+                + " cluster chose this broker, it soon chooses another one that keeps the zones, if there is one");
       } else {
         long lacks = report.lastIndex() - report.matchOf(replica);
         add(

@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.broker.metadata.core.placement.Zones;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OperationEnd;
@@ -230,11 +231,15 @@ public final class DiskRelief {
     return brokers;
   }
 
-  /** Null if none of these brokers can take it. */
+  /** Null if none of these brokers can take it and keep its zones. */
   private static @Nullable List<Integer> replicasAfterMove(
       MetadataImage image, PartitionOfTopic placed, int from, NavigableSet<Integer> usable) {
-    return new ReplicaPlacement(image, usable, Map.of())
-        .refit(placed, placed.topic().replicationFactor(), Set.of(from));
+    List<Integer> after =
+        new ReplicaPlacement(image, usable, Map.of())
+            .refit(placed, placed.topic().replicationFactor(), Set.of(from));
+    return after == null || Zones.isWorse(image, placed.partition().replicas(), after)
+        ? null
+        : after;
   }
 
   /** Non-empty replicas that no other operation moves, smallest first. */

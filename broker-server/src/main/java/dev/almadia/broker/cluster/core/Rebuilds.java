@@ -12,6 +12,7 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.broker.metadata.core.placement.Zones;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OperationEnd;
 import dev.almadia.internal.v1.OperationRecord;
@@ -25,7 +26,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,22 +144,14 @@ public final class Rebuilds {
   private static List<Integer> destinations(
       MetadataImage image, ClusterFacts facts, PartitionImage partition, Set<Integer> dead) {
     List<Integer> staying = partition.replicas().stream().filter(id -> !dead.contains(id)).toList();
-    Set<String> covered = zonesOf(image, staying);
-    boolean losesZone = covered.size() < zonesOf(image, partition.replicas()).size();
+    Set<String> covered = Zones.of(image, staying).keySet();
+    boolean losesZone = covered.size() < Zones.of(image, partition.replicas()).size();
     return image.brokers().values().stream()
         .filter(broker -> broker.isActive() && facts.isConnected(broker.brokerId()))
         .filter(broker -> !partition.touches(broker.brokerId()))
         .filter(broker -> !losesZone || !covered.contains(broker.zone()))
         .map(BrokerImage::brokerId)
         .toList();
-  }
-
-  private static Set<String> zonesOf(MetadataImage image, List<Integer> brokerIds) {
-    return brokerIds.stream()
-        .map(id -> image.brokers().get(id))
-        .filter(Objects::nonNull)
-        .map(BrokerImage::zone)
-        .collect(Collectors.toSet());
   }
 
   /**
@@ -197,7 +189,7 @@ public final class Rebuilds {
           .filter(id -> room.getOrDefault(id, 0L) > report.logBytes())
           .forEach(avoided::remove);
       List<Integer> after = placement.refit(placed, placed.topic().replicationFactor(), avoided);
-      if (after != null && zonesOf(image, after).size() >= zonesOf(image, before).size()) {
+      if (after != null && !Zones.isWorse(image, before, after)) {
         after.stream()
             .filter(id -> !before.contains(id))
             .forEach(id -> room.merge(id, -report.logBytes(), Long::sum));

@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TargetRules;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.broker.metadata.core.placement.Zones;
 import dev.almadia.raft.core.config.ReplicaId;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ final class TargetPlanner {
   private final ReplicaPlacement placement;
   private final NavigableSet<Integer> leavers = new TreeSet<>();
   private final NavigableMap<Long, Move> pending = new TreeMap<>();
+  private final NavigableMap<Long, List<Integer>> awaited = new TreeMap<>();
 
   /** The Raft groups whose pending moves belong to a rebuild. */
   private final NavigableSet<Long> rebuilt = new TreeSet<>();
@@ -96,7 +98,8 @@ final class TargetPlanner {
    * replica that is being rebuilt.
    *
    * @param gone destinations that lack the replica and have been down for long
-   * @return null if the partition is in no such move, or no other broker can take it
+   * @return null if the partition is in no such move, or no other broker can take it and keep its
+   *     zones
    */
   @Nullable List<Integer> instead(PartitionOfTopic placed, NavigableSet<Integer> gone) {
     PartitionImage partition = placed.partition();
@@ -105,7 +108,8 @@ final class TargetPlanner {
     }
     NavigableSet<Integer> avoided = new TreeSet<>(leavers);
     avoided.addAll(gone);
-    return placement.refit(placed, placed.topic().replicationFactor(), avoided);
+    return unlessWaiting(
+        placed, placement.refit(placed, placed.topic().replicationFactor(), avoided));
   }
 
   private boolean choseItself(PartitionOfTopic placed) {
@@ -120,8 +124,8 @@ final class TargetPlanner {
   }
 
   /**
-   * The partition's next brokers, possibly its current ones; null if too few brokers are usable.
-   * The result counts as load in later calls.
+   * The partition's next brokers, possibly its current ones; null if too few brokers are usable, or
+   * it waits for a zone. The result counts as load in later calls.
    */
   @Nullable List<Integer> next(PartitionOfTopic placed) {
     PartitionImage partition = placed.partition();
@@ -141,6 +145,21 @@ final class TargetPlanner {
       // It may leave a damaged replica. That one would be taken back as it is.
       avoided.addAll(PartitionImage.brokersOf(partition.leaving()));
     }
-    return placement.refit(placed, factor, avoided);
+    return unlessWaiting(placed, placement.refit(placed, factor, avoided));
+  }
+
+  private @Nullable List<Integer> unlessWaiting(
+      PartitionOfTopic placed, @Nullable List<Integer> after) {
+    if (after == null) {
+      return null;
+    }
+    List<Integer> brokerIds = Zones.awaited(image, placed.partition(), after, leavers);
+    awaited.put(placed.partition().raftGroupId(), brokerIds);
+    return brokerIds.isEmpty() ? after : null;
+  }
+
+  /** The brokers for whose zones {@link #next} has left this partition waiting. */
+  List<Integer> awaitedBy(PartitionOfTopic placed) {
+    return awaited.getOrDefault(placed.partition().raftGroupId(), List.of());
   }
 }

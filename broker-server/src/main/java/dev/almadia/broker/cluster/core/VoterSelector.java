@@ -6,8 +6,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataVoters;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 
 /**
  * Chooses the metadata voters: three, or five in a cluster of five or more, spread over zones. A
@@ -137,20 +135,15 @@ final class VoterSelector {
     if (!image.metadataGroup().isSettled()) {
       return;
     }
-    NavigableMap<String, Integer> perZone = new TreeMap<>();
-    chosen.forEach(id -> perZone.merge(zoneOf(id), 1, Integer::sum));
-    for (BrokerImage broker : image.brokers().values()) {
-      if (perZone.containsKey(broker.zone())
-          || !broker.isActive()
-          || !facts.isConnected(broker.brokerId())) {
-        continue;
-      }
-      int worst = leastUseful(chosen);
-      if (perZone.getOrDefault(zoneOf(worst), 0) > 1) {
-        chosen.remove(Integer.valueOf(worst));
-        chosen.add(broker.brokerId());
-      }
+    int next = best(chosen);
+    if (next == 0 || chosen.isEmpty() || !image.isActive(next)) {
       return;
+    }
+
+    int worst = leastUseful(chosen);
+    if (inZone(chosen, next) + 1 < inZone(chosen, worst)) {
+      chosen.remove(Integer.valueOf(worst));
+      chosen.add(next);
     }
   }
 }
