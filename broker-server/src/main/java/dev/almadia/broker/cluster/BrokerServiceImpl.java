@@ -29,7 +29,6 @@ import dev.almadia.internal.v1.GetBrokerStatusRequest;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.internal.v1.GetReplicasRequest;
 import dev.almadia.internal.v1.GetReplicasResponse;
-import dev.almadia.internal.v1.GroupHandOver;
 import dev.almadia.internal.v1.HandOverGroupsRequest;
 import dev.almadia.internal.v1.HandOverGroupsResponse;
 import dev.almadia.internal.v1.ListSourcesRequest;
@@ -52,14 +51,13 @@ import dev.almadia.internal.v1.ReportDamageResponse;
 import dev.almadia.internal.v1.SettleGroups;
 import dev.almadia.internal.v1.SettleReplicasRequest;
 import dev.almadia.internal.v1.SettleReplicasResponse;
-import dev.almadia.raft.shard.RaftGroups;
 import io.grpc.stub.StreamObserver;
 
 /** Serves the calls that brokers make to each other. Internal port only. */
 final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final ControlContext context;
 
-  private final DiskGuard disk;
+  private final HandOvers handOvers;
 
   private final MetadataChanges changes;
   private final ReplicaReports reports;
@@ -79,7 +77,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     this.marking = new StoreMarking(parts);
     this.context = parts.context();
 
-    this.disk = parts.disk();
+    this.handOvers = new HandOvers(parts);
 
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
@@ -153,24 +151,8 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   @Override
   public void handOverGroups(
       HandOverGroupsRequest request, StreamObserver<HandOverGroupsResponse> out) {
-    request.getGroupsList().forEach(this::handOver);
+    request.getGroupsList().forEach(handOvers::begin);
     Answers.send(out, HandOverGroupsResponse.getDefaultInstance());
-  }
-
-  /**
-   * Never hands over from a broker with free space to a full one, which would hand back at once.
-   */
-  private void handOver(GroupHandOver one) {
-    RaftGroups raft = context.raft();
-    int to = one.getToBrokerId();
-    raft.peers(
-        one.getGroupId(),
-        peers -> {
-          if (disk.isLow()
-              || peers.stream().noneMatch(peer -> peer.brokerId() == to && peer.full())) {
-            raft.transferLeadership(one.getGroupId(), to);
-          }
-        });
   }
 
   @Override

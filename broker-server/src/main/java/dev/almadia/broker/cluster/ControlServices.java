@@ -29,6 +29,7 @@ public final class ControlServices {
     ReplicaReports reports = new ReplicaReports(parts);
     ClusterFactsCollector collector = new ClusterFactsCollector(parts, reports);
     new ControllerLoop(parts, collector).start();
+    new DamagedLeaders(parts).start();
     new EndPoll(parts.context(), reports).start();
     new ClusterMeters(parts, collector).start();
     ClusterWatches watches = new ClusterWatches(parts);

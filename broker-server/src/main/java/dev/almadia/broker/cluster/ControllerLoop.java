@@ -10,8 +10,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.routing.MetadataDuty;
-import dev.almadia.broker.transport.grpc.Forwarder;
-import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.GroupHandOver;
 import dev.almadia.internal.v1.HandOverGroupsRequest;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -33,7 +31,6 @@ import org.slf4j.LoggerFactory;
 final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerLoop.class);
   private static final long TURN_MS = 500;
-  private static final long CALL_MS = 2000;
 
   /** How far a preferred leader may be behind the best follower. It allows for a distant zone. */
   private static final long LAG_MS_MAX = 200;
@@ -45,7 +42,7 @@ final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
   record Term(ClusterController controller, DiskReliefLoop relief, RebuildLoop rebuilds) {}
 
   private final ControlContext context;
-  private final Forwarder forwarder;
+  private final HandOvers handOvers;
   private final ClusterFactsCollector collector;
   private final BrokerStatuses statuses;
   private final long rebuildAfterMs;
@@ -56,7 +53,7 @@ final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
 
   ControllerLoop(ControlParts parts, ClusterFactsCollector collector) {
     this.context = parts.context();
-    this.forwarder = parts.forwarder();
+    this.handOvers = new HandOvers(parts);
     this.collector = collector;
     this.statuses = new BrokerStatuses(parts);
     this.rebuildAfterMs = parts.facts().rebuildAfterMs();
@@ -191,25 +188,6 @@ final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
                   .setGroupId(one.raftGroupId())
                   .setToBrokerId(one.toBrokerId()));
     }
-    byLeader.forEach(
-        (leader, request) -> requestHandover(context, forwarder, leader, request.build()));
-  }
-
-  /** Asks a leader to hand over Raft groups. The result shows as a change of leader. */
-  static void requestHandover(
-      ControlContext context, Forwarder forwarder, int leader, HandOverGroupsRequest request) {
-    if (leader == context.brokerId()) {
-      request
-          .getGroupsList()
-          .forEach(one -> context.raft().transferLeadership(one.getGroupId(), one.getToBrokerId()));
-      return;
-    }
-    Async.detach(
-        forwarder.unary(
-            Forwarder.Destination.of(leader),
-            BrokerServiceGrpc.getHandOverGroupsMethod(),
-            request,
-            Forwarder.Effect.WRITE,
-            context.deadlineAfter(CALL_MS)));
+    byLeader.forEach((leader, request) -> handOvers.request(leader, request.build()));
   }
 }

@@ -17,7 +17,6 @@ import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.GroupHandOver;
 import dev.almadia.internal.v1.HandOverGroupsRequest;
 import dev.almadia.v1.ErrorReason;
@@ -42,12 +41,12 @@ final class LeaderTransfer {
 
   private final ControlContext context;
   private final Router router;
-  private final Forwarder forwarder;
+  private final HandOvers handOvers;
 
   LeaderTransfer(ControlParts parts) {
     this.context = parts.context();
     this.router = parts.router();
-    this.forwarder = parts.forwarder();
+    this.handOvers = new HandOvers(parts);
   }
 
   CompletableFuture<TransferLeadershipResponse> start(TransferLeadershipRequest request) {
@@ -87,9 +86,18 @@ final class LeaderTransfer {
     if (checked.isRefused()) {
       return Async.refused(checked.error());
     }
-    Wait wait = new Wait(partition.raftGroupId(), topic.name(), request.getPartition(), target);
-    wait.look();
-    return wait.done;
+    List<Integer> wanted = request.getToBrokerId() == 0 ? able : List.of(target);
+    return Async.inCall(
+        target == leader
+            ? CompletableFuture.completedFuture(leader)
+            : handOvers.choose(partition.raftGroupId(), leader, wanted),
+        chosen -> {
+          // A replica that is not fit yet may be starting, or be repaired in a moment.
+          int to = chosen == 0 ? wanted.get(0) : chosen;
+          Wait wait = new Wait(partition.raftGroupId(), topic.name(), request.getPartition(), to);
+          wait.look();
+          return wait.done;
+        });
   }
 
   private Decision<Ok> checkTarget(
@@ -159,9 +167,7 @@ final class LeaderTransfer {
         return;
       }
       if (leader.brokerId() != 0 && looks++ % LOOKS_PER_ASK == 0) {
-        ControllerLoop.requestHandover(
-            context,
-            forwarder,
+        handOvers.request(
             leader.brokerId(),
             HandOverGroupsRequest.newBuilder()
                 .addGroups(GroupHandOver.newBuilder().setGroupId(raftGroupId).setToBrokerId(target))
@@ -183,7 +189,7 @@ final class LeaderTransfer {
               + partition
               + " of topic '"
               + topic
-              + "' yet; it may be lagging or may still take over: check again",
+              + "' yet; it may be lagging or damaged, or may still take over: check again",
           "topic",
           topic,
           "partition",

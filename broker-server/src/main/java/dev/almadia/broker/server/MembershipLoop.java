@@ -32,7 +32,6 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.RestoredGroup;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -185,9 +184,8 @@ final class MembershipLoop implements AutoCloseable {
   }
 
   private void scheduleMemberDuties(ClusterBootstrap joining, ClusterMembership member) {
-    IntPredicate mayLead = brokerId -> broker.image().isActive(brokerId);
-    LeaderHandover whenDrained = new LeaderHandover(broker, mayLead, true);
-    LeaderHandover whenFull = new LeaderHandover(broker, mayLead, false);
+    LeaderHandover whenDrained = LeaderHandover.toActive(broker, peers.forwarder(), true);
+    LeaderHandover whenFull = LeaderHandover.toActive(broker, peers.forwarder(), false);
     MoveCompletionReports moves =
         new MoveCompletionReports(broker, broker.router(), peers.forwarder());
     repeat(

@@ -363,7 +363,7 @@ public final class RunningBroker implements ControlContext {
 
   /** Creates the handover of all leaderships for a stop. The caller drives its turns. */
   public LeaderHandover newHandOver() {
-    return new LeaderHandover(this, brokerId -> true, true);
+    return LeaderHandover.beforeStop(this);
   }
 
   /** Starts to stop the Raft groups, which fails their pending proposals. Does not block. */

@@ -212,6 +212,10 @@ final class LeaderStep {
   void onLoadFailed(RaftInput.LoadFailed failed) {
     if (failed.term() == state.term()) {
       replication.onLoadFailed(failed.peer());
+      // A target that cannot catch up would hold all writes for an election timeout.
+      if (state.leader().transferTarget == failed.peer() && !state.disks.isBypassed()) {
+        state.leader().transferTarget = 0;
+      }
     }
   }
 

@@ -317,6 +317,19 @@ class RaftCoreTest {
         .containsExactly(new EntryId(1, 3));
   }
 
+  @Test
+  void aTransferEndsWhenItsTargetCannotGetTheLog() {
+    TestCluster cluster = cluster(THREE, 1 << 20);
+    lead(cluster);
+    cluster.propose(1, "a");
+    cluster.step(1, new RaftInput.TransferTo(3));
+
+    cluster.step(1, new RaftInput.LoadFailed(1, 2));
+    assertThat(cluster.propose(1, "b").outcome()).isEqualTo(Outcome.TRANSFERRING);
+    cluster.step(1, new RaftInput.LoadFailed(1, 3));
+    assertThat(cluster.propose(1, "b").outcome()).isEqualTo(Outcome.ACCEPTED);
+  }
+
   private static List<Message> beat(TestCluster cluster) {
     cluster.network.clear();
     List<Message> sent = new java.util.ArrayList<>();

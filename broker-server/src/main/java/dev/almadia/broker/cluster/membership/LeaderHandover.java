@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.membership;
 
+import dev.almadia.broker.cluster.core.Fitness;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.placement.LeaderSpread;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.ReplicaId;
@@ -18,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
@@ -43,6 +46,9 @@ public final class LeaderHandover {
   private final int self;
   private final IntPredicate mayLead;
 
+  /** Takes a Raft group and its possible successors, the best one first. */
+  private final BiConsumer<Long, List<Integer>> offer;
+
   /** The start time of each transfer in progress, by Raft group. */
   private final NavigableMap<Long, Long> askedNanos = new TreeMap<>();
 
@@ -54,11 +60,37 @@ public final class LeaderHandover {
 
   private long successorsRevision = -1;
 
-  public LeaderHandover(BrokerContext context, IntPredicate mayLead, boolean mayBeFull) {
+  private LeaderHandover(
+      BrokerContext context,
+      IntPredicate mayLead,
+      boolean mayBeFull,
+      BiConsumer<Long, List<Integer>> offer) {
     this.context = context;
     this.mayBeFull = mayBeFull;
     this.self = context.brokerId();
     this.mayLead = mayLead;
+    this.offer = offer;
+  }
+
+  /** For a broker that keeps running, and can wait for a successor that is active and fit. */
+  public static LeaderHandover toActive(
+      BrokerContext context, Forwarder forwarder, boolean mayBeFull) {
+    Successors fit = new Successors(context, forwarder);
+    return new LeaderHandover(
+        context,
+        brokerId -> context.image().isActive(brokerId),
+        mayBeFull,
+        (raftGroupId, brokerIds) -> fit.offer(raftGroupId, brokerIds, Fitness.Motive.LEAVING));
+  }
+
+  /** A stop waits for no report. A damaged successor hands on, as it would after an election. */
+  public static LeaderHandover beforeStop(BrokerContext context) {
+    return new LeaderHandover(
+        context,
+        brokerId -> true,
+        true,
+        (raftGroupId, brokerIds) ->
+            context.raft().transferLeadership(raftGroupId, brokerIds.get(0)));
   }
 
   /**
@@ -108,17 +140,23 @@ public final class LeaderHandover {
     MetadataImage image = context.image();
     PartitionOfTopic placed = image.partitionOf(view.groupId());
     List<Integer> order = placed == null ? List.of() : placed.partition().replicas();
-    peers.stream()
-        .filter(peer -> peer.active() && view.config().voters().contains(peer.replicaId()))
-        .filter(peer -> couldLead(peer.replicaId()) && (mayBeFull || !peer.full()))
-        .max(
-            Comparator.comparing((PeerStatus peer) -> image.isActive(peer.brokerId()))
-                .thenComparing(peer -> !peer.full())
-                .thenComparing(peer -> peer.matchIndex() >= view.commitIndex())
-                .thenComparing(peer -> peer.brokerId() == successor)
-                .thenComparing(peer -> -rank(order, peer.brokerId()))
-                .thenComparingLong(PeerStatus::matchIndex))
-        .ifPresent(peer -> context.raft().transferLeadership(view.groupId(), peer.brokerId()));
+    List<Integer> bestFirst =
+        peers.stream()
+            .filter(peer -> peer.active() && view.config().voters().contains(peer.replicaId()))
+            .filter(peer -> couldLead(peer.replicaId()) && (mayBeFull || !peer.full()))
+            .sorted(
+                Comparator.comparing((PeerStatus peer) -> image.isActive(peer.brokerId()))
+                    .thenComparing(peer -> !peer.full())
+                    .thenComparing(peer -> peer.matchIndex() >= view.commitIndex())
+                    .thenComparing(peer -> peer.brokerId() == successor)
+                    .thenComparing(peer -> -rank(order, peer.brokerId()))
+                    .thenComparingLong(PeerStatus::matchIndex)
+                    .reversed())
+            .map(PeerStatus::brokerId)
+            .toList();
+    if (!bestFirst.isEmpty()) {
+      offer.accept(view.groupId(), bestFirst);
+    }
   }
 
   /** A broker's rank as a successor; a leaving replica ranks last. */
