@@ -90,7 +90,7 @@ class RaftCoreTest {
     }
     assertThatThrownBy(() -> EntryKind.of(EntryKind.values().length + 1))
         .isInstanceOf(NewerVersionException.class)
-        .hasMessage("an entry of kind 7");
+        .hasMessage("an entry of kind 8");
     assertThatThrownBy(() -> EntryKind.of(0)).isInstanceOf(IllegalArgumentException.class);
   }
 
