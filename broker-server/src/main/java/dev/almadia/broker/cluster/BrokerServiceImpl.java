@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.partition.log.EntryDonor;
 import dev.almadia.broker.partition.log.ReplicaDigests;
 import dev.almadia.broker.partition.retention.RetentionImpacts;
 import dev.almadia.broker.partition.segment.SegmentJobs;
@@ -38,6 +39,8 @@ import dev.almadia.internal.v1.MeasureRetentionResponse;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.PrepareSegmentRequest;
 import dev.almadia.internal.v1.PrepareSegmentResponse;
+import dev.almadia.internal.v1.ReadEntriesRequest;
+import dev.almadia.internal.v1.ReadEntriesResponse;
 import dev.almadia.internal.v1.ReadSegmentRequest;
 import dev.almadia.internal.v1.ReadSegmentResponse;
 import dev.almadia.internal.v1.RecordRecoveryRequest;
@@ -62,6 +65,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final MetadataChanges changes;
   private final ReplicaReports reports;
   private final ReplicaDigests digests;
+  private final EntryDonor donor;
   private final BrokerStatuses statuses;
   private final ForcedRaftGroups forced;
   private final DamagedReplicas damaged;
@@ -82,6 +86,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
     this.digests = new ReplicaDigests(parts.partitions());
+    this.donor = new EntryDonor(parts.partitions());
     this.statuses = new BrokerStatuses(parts);
     this.forced = new ForcedRaftGroups(parts);
     this.damaged = new DamagedReplicas(parts);
@@ -187,6 +192,11 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   public void measureRetention(
       MeasureRetentionRequest request, StreamObserver<MeasureRetentionResponse> out) {
     Answers.sendWhenDone(out, impacts.measureLocally(request));
+  }
+
+  @Override
+  public void readEntries(ReadEntriesRequest request, StreamObserver<ReadEntriesResponse> out) {
+    Answers.sendWhenDone(out, donor.read(request));
   }
 
   @Override

@@ -48,6 +48,9 @@ final class ReplicaReports {
   /** A broker that does not answer in this time counts as not reachable. */
   private static final long CALL_MS = 2000;
 
+  /** A report names so many damaged ranges, those of the log first. */
+  private static final long RANGES_MAX = 100;
+
   private final ControlContext context;
   private final Forwarder forwarder;
   private final LocalPartitions partitions;
@@ -249,6 +252,9 @@ final class ReplicaReports {
       return;
     }
     ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroupId(raftGroup);
+    report
+        .addAllDamage(partitions.damage().ranges(raftGroup))
+        .setBlocked(context.raft().isBlocked(raftGroup));
     if (problem != null) {
       report.setProblem(problem).setNewerVersion(context.raft().isNewer(raftGroup));
       report.setHeld(context.raft().isHeld(raftGroup));
@@ -270,6 +276,9 @@ final class ReplicaReports {
           .setHighWatermark(view.highWatermark())
           .setUnstableOffsets(partitions.get(raftGroup).unstableOffsets(view))
           .setUnsentStateBytes(context.raft().unsentStateBytes(raftGroup));
+      partitions.get(raftGroup).segments().damage().stream()
+          .limit(RANGES_MAX - report.getDamageCount())
+          .forEach(report::addDamage);
       SegmentReport segments = partitions.get(raftGroup).segments().report();
       if (!segments.equals(SegmentReport.getDefaultInstance())) {
         report.setSegments(segments);

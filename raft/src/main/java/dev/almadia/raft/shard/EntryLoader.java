@@ -67,6 +67,31 @@ final class EntryLoader {
    * @return false if there is no room now
    */
   boolean load(Page page, Consumer<Loaded> answer) {
+    return maybeStart(page, () -> answer.accept(read(page)));
+  }
+
+  /**
+   * Reads a header alone, so a damaged payload is no obstacle. A thread of the executor calls one
+   * of the two consumers, unless there is no room now.
+   */
+  void header(
+      long groupId, long index, Consumer<EntryHeader> answer, Consumer<StoreException> failed) {
+    Page page = new Page(groupId, index, index, 0, Anchor.NONE);
+    boolean unused =
+        maybeStart(
+            page,
+            () -> {
+              try {
+                answer.accept(store.header(groupId, index));
+              } catch (StoreException e) {
+                failed.accept(e);
+              } finally {
+                release(page);
+              }
+            });
+  }
+
+  private boolean maybeStart(Page page, Runnable read) {
     int runningBefore = running.getAndIncrement();
     long heldBefore = heldBytes.getAndAdd(page.maxBytes());
     boolean fits =
@@ -74,7 +99,7 @@ final class EntryLoader {
             && (runningBefore == 0 || heldBefore + page.maxBytes() <= limits.loadBytesMax());
     if (fits) {
       try {
-        executor.execute(() -> answer.accept(read(page)));
+        executor.execute(read);
         loads.incrementAndGet();
         return true;
       } catch (RejectedExecutionException e) {

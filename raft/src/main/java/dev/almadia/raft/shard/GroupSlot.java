@@ -593,6 +593,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     Effects effects = context.effects;
     effects.clear();
     core.drainTo(effects);
+    loads.endRemovedDamage(effects);
     Effects.Reset reset = effects.reset();
     if (reset != null) {
       tail.truncate(0);

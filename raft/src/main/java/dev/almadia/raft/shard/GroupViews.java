@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.shard;
 
-import dev.almadia.raft.store.StoreException;
-import java.nio.channels.ClosedByInterruptException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -22,17 +19,7 @@ import org.slf4j.LoggerFactory;
 final class GroupViews {
   private static final Logger LOG = LoggerFactory.getLogger(GroupViews.class);
 
-  /**
-   * A device error gives up a replica once it has recurred for so long, without a pause as long.
-   */
-  static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(30);
-
-  /** A run of failed reads. */
-  private record Failures(long firstNanos, long lastNanos) {}
-
-  private final LongSupplier nanoTime;
-  private final ConcurrentHashMap<Long, Failures> failures = new ConcurrentHashMap<>();
-
+  private final DamagedEntries damage;
   private final ConcurrentHashMap<Long, AtomicReference<@Nullable GroupView>> cells =
       new ConcurrentHashMap<>();
   private final ConcurrentHashMap<Long, Problem> problems = new ConcurrentHashMap<>();
@@ -43,11 +30,16 @@ final class GroupViews {
    * Why a group is not served.
    *
    * @param isNewer nothing is damaged: a newer version wrote it
+   * @param selfId the id of a replica that the store could not restore; otherwise 0
    */
-  private record Problem(String what, boolean isNewer) {}
+  private record Problem(String what, boolean isNewer, int selfId) {}
 
   GroupViews(LongSupplier nanoTime) {
-    this.nanoTime = nanoTime;
+    this.damage = new DamagedEntries(nanoTime);
+  }
+
+  DamagedEntries damage() {
+    return damage;
   }
 
   /** A group starts: the shard keeps the cell and writes to it. */
@@ -61,7 +53,6 @@ final class GroupViews {
   void close(long groupId) {
     cells.remove(groupId);
     awake.remove(groupId);
-    failures.remove(groupId);
   }
 
   @Nullable GroupView view(long groupId) {
@@ -89,9 +80,13 @@ final class GroupViews {
     return cells.values().stream().map(AtomicReference::get).filter(Objects::nonNull).toList();
   }
 
-  /** Records and logs only the first problem until it is solved, however often readers hit it. */
+  /** Records and logs only the first problem until it is solved. */
   void problem(long groupId, String what) {
-    if (problems.putIfAbsent(groupId, new Problem(what, false)) == null) {
+    unstarted(groupId, what, 0);
+  }
+
+  void unstarted(long groupId, String what, int selfId) {
+    if (problems.putIfAbsent(groupId, new Problem(what, false, selfId)) == null) {
       LOG.error("Raft group {} is damaged on this broker: {}", groupId, what);
     }
   }
@@ -100,7 +95,7 @@ final class GroupViews {
     held.add(groupId);
     problems.put(
         groupId,
-        new Problem("its disk was repaired, so it may lack what it has acknowledged", false));
+        new Problem("its disk was repaired, so it may lack what it has acknowledged", false, 0));
   }
 
   boolean isHeld(long groupId) {
@@ -109,43 +104,28 @@ final class GroupViews {
 
   /** Keeps the replica stopped until the version that wrote its data is installed. */
   void newer(long groupId, String found) {
-    if (problems.putIfAbsent(groupId, new Problem(found, true)) == null) {
+    if (problems.putIfAbsent(groupId, new Problem(found, true, 0)) == null) {
       LOG.error(
           "Raft group {} is suspended on this broker: a newer version wrote {}", groupId, found);
     }
   }
 
-  /**
-   * Only wrong bytes and lasting device errors are a problem. Absence may be a race with a write,
-   * and a stopping broker interrupts its reads.
-   */
-  void report(long groupId, StoreException failure) {
-    StoreException.Reason reason = failure.reason();
-    if (reason == StoreException.Reason.NOT_FOUND
-        || failure.getCause() instanceof ClosedByInterruptException) {
-      return;
-    }
-    if (reason == StoreException.Reason.CORRUPT || hasLasted(groupId, failure)) {
-      problem(groupId, String.valueOf(failure.getMessage()));
-    }
-  }
-
-  private boolean hasLasted(long groupId, StoreException failure) {
-    long nowNanos = nanoTime.getAsLong();
-    Failures before = failures.get(groupId);
-    if (before == null || nowNanos - before.lastNanos() >= LASTING_NANOS) {
-      LOG.warn(
-          "a read of Raft group {} failed and will be retried: {}", groupId, failure.getMessage());
-      before = new Failures(nowNanos, nowNanos);
-    }
-    // A lack of file descriptors says nothing about the device, however long it lasts.
-    long firstNanos =
-        failure.reason() == StoreException.Reason.EXHAUSTED ? nowNanos : before.firstNanos();
-    failures.put(groupId, new Failures(firstNanos, nowNanos));
-    return nowNanos - firstNanos >= LASTING_NANOS;
-  }
-
   /** The replica is gone, or another one begins in its place. */
+  void gone(long groupId) {
+    solved(groupId);
+    damage.forget(groupId);
+  }
+
+  int replicaId(long groupId) {
+    GroupView view = view(groupId);
+    if (view != null) {
+      return view.selfId();
+    }
+    Problem problem = problems.get(groupId);
+    return problem == null ? 0 : problem.selfId();
+  }
+
+  /** The replica takes part again. */
   void solved(long groupId) {
     problems.remove(groupId);
     held.remove(groupId);

@@ -3,6 +3,7 @@ package dev.almadia.raft.shard;
 
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.Repair;
 import dev.almadia.raft.store.WriteRound;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,11 +30,16 @@ public final class LogWriter implements RaftAgent {
   private static final long IDLE_NANOS = 1_000_000_000L;
 
   /**
-   * A round of one shard.
+   * A round of one shard, or a repair.
    *
    * @param completed run when it is written; posts to the shard
    */
-  record ShardRound(List<GroupWrite> writes, boolean synced, Runnable completed) {}
+  record ShardRound(
+      List<GroupWrite> writes, List<Repair> repairs, boolean synced, Runnable completed) {
+    ShardRound(List<GroupWrite> writes, boolean synced, Runnable completed) {
+      this(writes, List.of(), synced, completed);
+    }
+  }
 
   /**
    * The writer's counters since its start. Times end when a round is reported.
@@ -94,7 +100,7 @@ public final class LogWriter implements RaftAgent {
     return IDLE_NANOS;
   }
 
-  /** Shard threads call it. */
+  /** Any thread may call it. */
   void submit(ShardRound round) {
     submitted.add(new Submitted(round, environment.nanoTime()));
     signal.raise();
@@ -143,18 +149,20 @@ public final class LogWriter implements RaftAgent {
   private int turn() {
     List<ShardRound> rounds = new ArrayList<>();
     List<GroupWrite> writes = new ArrayList<>();
+    List<Repair> repairs = new ArrayList<>();
     boolean synced = false;
     for (Submitted next = submitted.poll(); next != null; next = submitted.poll()) {
       ShardRound round = next.round();
       rounds.add(round);
       writes.addAll(round.writes());
+      repairs.addAll(round.repairs());
       synced |= round.synced();
     }
     boolean isDue = isSyncDue();
     if (rounds.isEmpty() && !isDue) {
       return 0;
     }
-    WriteRound combined = new WriteRound(++lastNumber, writes, synced || isDue);
+    WriteRound combined = new WriteRound(++lastNumber, writes, synced || isDue, repairs);
     long startNanos = environment.nanoTime();
     try {
       store.write(combined, () -> report(combined, rounds, startNanos));
@@ -164,7 +172,7 @@ public final class LogWriter implements RaftAgent {
       return 0;
     }
     // The store may need many rounds to free space, and should not wait a second for each.
-    return writes.isEmpty() && store.wantsSync() ? 1 : writes.size();
+    return writes.isEmpty() && store.wantsSync() ? 1 : writes.size() + repairs.size();
   }
 
   private void report(WriteRound written, List<ShardRound> rounds, long startNanos) {

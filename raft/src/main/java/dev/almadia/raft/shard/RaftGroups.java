@@ -99,8 +99,8 @@ public interface RaftGroups {
   @Nullable GroupView view(long groupId);
 
   /**
-   * Describes the local replica's problem, null if none is known. The replica is damaged and does
-   * not run, or an entry could not be read.
+   * Describes the local replica's problem, null if none is known. The replica does not run, or its
+   * whole state is unusable. Unreadable entries alone are {@link #damage}.
    */
   default @Nullable String problem(long groupId) {
     return null;
@@ -124,30 +124,44 @@ public interface RaftGroups {
   }
 
   /**
-   * Records a failed read. Wrong bytes and lasting device errors become a {@link #problem}. If a
+   * Records a failed read. Wrong bytes and device errors in an entry become {@link #damage}. If a
    * newer version wrote the entry, the replica stops. NOT_FOUND is ignored, because the read may
    * have raced with a write, trim or truncation.
    */
   void report(long groupId, StoreException failure);
 
-  /** The entries of the local replica that are known to be unreadable, ascending. */
-  default List<Damage> damage(long groupId) {
-    return List.of();
-  }
+  /**
+   * The entries of the local replica that are known to be unreadable, ascending. There are at most
+   * 100 ranges, and they may include intact entries.
+   */
+  List<Damage> damage(long groupId);
 
-  /** The ids of the groups that have {@link #damage}, ascending. */
-  default List<Long> withDamage() {
-    return List.of();
-  }
+  /** Replaces the known {@link #damage} among these entries (inclusive) by what was found. */
+  void setDamage(long groupId, long fromIndex, long toIndex, List<Damage> found);
+
+  /** Whether the replica runs, and has {@link #damage} in the next entry that it must apply. */
+  boolean isBlocked(long groupId);
+
+  /** The id of the local replica, also of one that was restored as damaged; 0 if it is unknown. */
+  int replicaId(long groupId);
 
   /**
-   * Stores copies of unreadable entries, whether or not the replica runs.
+   * Restores a replica again that was opened as damaged, and starts it if it is intact now.
+   *
+   * @return whether it was intact; completed on the shard's thread
+   */
+  CompletableFuture<Boolean> resume(long groupId);
+
+  /** The ids of the groups that have {@link #damage}, ascending. */
+  List<Long> withDamage();
+
+  /**
+   * Stores copies of unreadable entries, whether or not the replica runs. The caller bounds the
+   * repairs that it has under way.
    *
    * @return completed when the round is synced; only a read proves that the store took them
    */
-  default CompletableFuture<Void> repair(Repair repair) {
-    throw new UnsupportedOperationException();
-  }
+  CompletableFuture<Void> repair(Repair repair);
 
   /**
    * The piece of a large state that starts at this byte, for a follower that was told its name.

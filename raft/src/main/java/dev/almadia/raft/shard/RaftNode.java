@@ -12,6 +12,8 @@ import dev.almadia.raft.link.Leadership;
 import dev.almadia.raft.link.NewerMessage;
 import dev.almadia.raft.link.PeerBatch;
 import dev.almadia.raft.link.PeerInbox;
+import dev.almadia.raft.store.Damage;
+import dev.almadia.raft.store.Repair;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
@@ -160,14 +162,19 @@ public final class RaftNode implements RaftGroups, PeerInbox {
     shard(groupId).mailbox().post(task);
   }
 
+  /** Posts a task that must not overtake a {@link #resume}, or another such task. */
+  private void postInOrder(long groupId, ShardTask task) {
+    post(groupId, shard -> shard.unstarted().runInOrder(shard, groupId, task));
+  }
+
   @Override
   public void open(GroupSpec spec, @Nullable RestoredGroup restored) {
-    post(spec.groupId(), shard -> shard.open(spec, restored));
+    postInOrder(spec.groupId(), shard -> shard.open(spec, restored));
   }
 
   @Override
   public void close(long groupId, boolean destroy) {
-    post(groupId, shard -> shard.close(groupId, destroy));
+    postInOrder(groupId, shard -> shard.close(groupId, destroy));
   }
 
   @Override
@@ -192,7 +199,7 @@ public final class RaftNode implements RaftGroups, PeerInbox {
 
   @Override
   public void setTarget(long groupId, MemberTarget target) {
-    post(groupId, shard -> shard.setTarget(groupId, target));
+    postInOrder(groupId, shard -> shard.setTarget(groupId, target));
   }
 
   @Override
@@ -209,7 +216,7 @@ public final class RaftNode implements RaftGroups, PeerInbox {
 
   @Override
   public void setSynced(long groupId, boolean synced) {
-    post(groupId, shard -> shard.setSynced(groupId, synced));
+    postInOrder(groupId, shard -> shard.setSynced(groupId, synced));
   }
 
   @Override
@@ -258,8 +265,51 @@ public final class RaftNode implements RaftGroups, PeerInbox {
       String found = String.valueOf(failure.getMessage());
       post(groupId, shard -> shard.suspend(groupId, found));
     } else {
-      views.report(groupId, failure);
+      views.damage().report(groupId, failure);
     }
+  }
+
+  @Override
+  public List<Damage> damage(long groupId) {
+    return views.damage().of(groupId);
+  }
+
+  @Override
+  public void setDamage(long groupId, long fromIndex, long toIndex, List<Damage> found) {
+    views.damage().set(groupId, fromIndex, toIndex, found);
+  }
+
+  @Override
+  public boolean isBlocked(long groupId) {
+    GroupView view = views.view(groupId);
+    return view != null
+        && view.appliedIndex() < view.commitIndex()
+        && views.damage().covers(groupId, view.appliedIndex() + 1);
+  }
+
+  @Override
+  public int replicaId(long groupId) {
+    return views.replicaId(groupId);
+  }
+
+  @Override
+  public List<Long> withDamage() {
+    return views.damage().groups();
+  }
+
+  @Override
+  public CompletableFuture<Void> repair(Repair repair) {
+    CompletableFuture<Void> synced = new CompletableFuture<>();
+    writer.submit(
+        new LogWriter.ShardRound(List.of(), List.of(repair), true, () -> synced.complete(null)));
+    return synced;
+  }
+
+  @Override
+  public CompletableFuture<Boolean> resume(long groupId) {
+    CompletableFuture<Boolean> answer = new CompletableFuture<>();
+    post(groupId, shard -> shard.unstarted().resume(groupId, answer));
+    return answer;
   }
 
   @Override

@@ -7,9 +7,7 @@ import dev.almadia.raft.core.Message;
 import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.RaftInput;
-import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.MemberTarget;
-import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.link.GroupMessage;
@@ -68,8 +66,7 @@ public final class RaftShard implements RaftAgent {
   /** Openings that wait until the group's previous life is written; at most one per group. */
   private final Map<Long, Opening> deferred = new LinkedHashMap<>();
 
-  /** Replica ids of damaged groups: the stored id if readable, otherwise the one given to open. */
-  private final Map<Long, Integer> damaged = new LinkedHashMap<>();
+  private final UnstartedReplicas unstarted;
 
   /**
    * Groups that only a newer version can run, and that the store keeps whole. They take no part in
@@ -98,6 +95,7 @@ public final class RaftShard implements RaftAgent {
     this.signal = new AgentSignal(parts.services().callbacks().wakers().apply(nameOf(number)));
     this.mailbox = new ShardMailbox(parts.config().shardLimits(), signal);
     this.context = new ShardContext(parts, mailbox, writer);
+    this.unstarted = new UnstartedReplicas(context);
     this.clock = new TickClock(parts.config().timings());
     this.shedding = new Shedding(parts.config().timings());
     this.stats = context.counters.snapshot(this, context, clock);
@@ -139,6 +137,10 @@ public final class RaftShard implements RaftAgent {
 
   StateOffers offers() {
     return context.offers;
+  }
+
+  UnstartedReplicas unstarted() {
+    return unstarted;
   }
 
   int groupCount() {
@@ -212,6 +214,7 @@ public final class RaftShard implements RaftAgent {
     }
     context.ticks.advance(ticks);
     if (ticks > 0) {
+      context.failedLoads.tick(context.turnNanos);
       context.waking.release(parts.maySleep().get() && isCrowded());
       shedding.tick(context.ownDisk(), slots.values());
     }
@@ -332,6 +335,9 @@ public final class RaftShard implements RaftAgent {
 
   void open(GroupSpec spec, @Nullable RestoredGroup restored) {
     long groupId = spec.groupId();
+    if (!stopped && restored == null && unstarted.succeedsResumed(spec)) {
+      close(groupId, true);
+    }
     if (stopped
         || slots.containsKey(groupId)
         || held.containsKey(groupId)
@@ -343,12 +349,12 @@ public final class RaftShard implements RaftAgent {
       return;
     }
     if (restored == null) {
-      if (!mayReplaceDamaged(spec)) {
+      if (suspended.contains(groupId) || !unstarted.maybeMakeRoom(spec)) {
         return;
       }
       CreatingGroup group = new CreatingGroup(this, mailbox, spec);
       creating.put(groupId, group);
-      parts.views().solved(groupId);
+      parts.views().gone(groupId);
       context.rounds.create(group, new NewReplica(spec.selfId(), spec.config()), spec.startTerm());
       return;
     }
@@ -357,12 +363,7 @@ public final class RaftShard implements RaftAgent {
       restart(spec, log);
       return;
     }
-    if (restored.newer() != null) {
-      parts.views().newer(groupId, restored.newer());
-    } else {
-      parts.views().problem(groupId, restored.damage() == null ? "damaged" : restored.damage());
-    }
-    damaged.put(groupId, restored.selfId() == 0 ? spec.selfId() : restored.selfId());
+    unstarted.add(spec, restored);
   }
 
   private void restart(GroupSpec spec, RestoredLog log) {
@@ -418,22 +419,6 @@ public final class RaftShard implements RaftAgent {
     }
   }
 
-  /** Only a later life may take the place of a damaged one; and then nothing is left of that. */
-  private boolean mayReplaceDamaged(GroupSpec spec) {
-    if (suspended.contains(spec.groupId())) {
-      return false;
-    }
-    Integer former = damaged.get(spec.groupId());
-    if (former == null) {
-      return true;
-    }
-    if (ReplicaId.life(spec.selfId()) <= ReplicaId.life(former)) {
-      return false;
-    }
-    damaged.remove(spec.groupId());
-    return true;
-  }
-
   void discard(RestoredGroup restored, int selfId) {
     long groupId = restored.groupId();
     if (stopped) {
@@ -442,18 +427,7 @@ public final class RaftShard implements RaftAgent {
     if (restored.log() != null) {
       context.rounds.destroy(new DestroyedGroup(groupId));
     } else {
-      damaged.put(groupId, restored.selfId() == 0 ? selfId : restored.selfId());
-      destroyDamaged(groupId);
-    }
-  }
-
-  private void destroyDamaged(long groupId) {
-    Integer former = damaged.remove(groupId);
-    if (former != null) {
-      // Also says which life it was, should the store not be able to read it.
-      context.rounds.create(
-          new DestroyedGroup(groupId), new NewReplica(former, GroupConfig.UNKNOWN), 0);
-      context.rounds.destroy(new DestroyedGroup(groupId));
+      unstarted.discard(restored, selfId);
     }
   }
 
@@ -493,6 +467,7 @@ public final class RaftShard implements RaftAgent {
   void close(long groupId, boolean destroy) {
     boolean wasDeferred = deferred.remove(groupId) != null;
     targets.remove(groupId);
+    unstarted.close(groupId);
     GroupSlot slot = held.containsKey(groupId) ? held.remove(groupId) : slots.remove(groupId);
     CreatingGroup group = creating.remove(groupId);
     if (slot != null) {
@@ -504,12 +479,12 @@ public final class RaftShard implements RaftAgent {
     boolean exists = slot != null || group != null || suspended.contains(groupId);
     if (destroy) {
       suspended.remove(groupId);
-      parts.views().solved(groupId);
+      parts.views().gone(groupId);
     }
     if (destroy && exists) {
       context.rounds.destroy(new DestroyedGroup(groupId));
     } else if (destroy) {
-      destroyDamaged(groupId);
+      unstarted.destroy(groupId);
     }
     assert !(wasDeferred && exists) : "deferred and running: " + groupId;
   }
@@ -525,7 +500,9 @@ public final class RaftShard implements RaftAgent {
     GroupSlot slot = slots.get(groupId);
     if (slot != null) {
       slot.input(new RaftInput.SetTarget(target));
-    } else if (creating.containsKey(groupId) || deferred.containsKey(groupId)) {
+    } else if (creating.containsKey(groupId)
+        || deferred.containsKey(groupId)
+        || unstarted.mayResume(groupId)) {
       targets.merge(groupId, target, (one, other) -> other.version() < one.version() ? one : other);
     }
   }
@@ -551,6 +528,7 @@ public final class RaftShard implements RaftAgent {
   }
 
   void setSynced(long groupId, boolean synced) {
+    unstarted.setSynced(groupId, synced);
     GroupSlot slot = slots.get(groupId);
     if (slot != null) {
       slot.setSynced(synced);

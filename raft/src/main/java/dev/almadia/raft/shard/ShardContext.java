@@ -18,6 +18,7 @@ final class ShardContext {
   final CatchUpQueue catchUp;
   final StateOffers offers;
   final StateFetches fetches;
+  final FailedLoads failedLoads;
   final ShardCounters counters = new ShardCounters();
   final TickWheel ticks = new TickWheel();
   final WakeQueue waking = new WakeQueue();
@@ -51,6 +52,7 @@ final class ShardContext {
     this.catchUp = new CatchUpQueue(parts.catchUp());
     this.offers = new StateOffers(parts.services().statePieces());
     this.fetches = new StateFetches(parts.services().statePieces().source(), mailbox);
+    this.failedLoads = new FailedLoads(parts.views().damage());
     this.outboxes = new Outboxes(parts.services().links());
     this.rounds =
         new PersistRounds(writer, parts.config().shardLimits().roundBytesMax(), mailbox::post);

@@ -129,10 +129,6 @@ final class SlotLoads {
     rate.giveBack(takenNanos, (double) bytes / loaded.page().maxBytes());
     rate.sent(bytes);
     EntryLoader.Anchor anchor = loaded.anchor();
-    StoreException failure = loaded.failure();
-    if (failure != null) {
-      report(failure);
-    }
     if (anchor == null) {
       slot.input(new RaftInput.LoadFailed(wanted.term(), wanted.peer()));
     } else {
@@ -152,17 +148,14 @@ final class SlotLoads {
     if (cached != null) {
       answer.accept(cached.header());
     } else if (index > slot.logStart().id().index() && index <= slot.durableIndex()) {
-      long maxBytes = context.parts.config().groupLimits().appendBytesMax();
-      boolean unused =
-          read(
-              new EntryLoader.Page(slot.groupId(), index, index, maxBytes, EntryLoader.Anchor.NONE),
-              loaded -> {
-                StoreException failure = loaded.failure();
-                if (failure != null) {
-                  report(failure);
-                }
-                loaded.entries().forEach(entry -> answer.accept(entry.header()));
-              });
+      context
+          .parts
+          .loader()
+          .header(
+              slot.groupId(),
+              index,
+              header -> context.mailbox.post(shard -> answer.accept(header)),
+              this::report);
     }
   }
 
@@ -180,10 +173,43 @@ final class SlotLoads {
                 shard -> {
                   loader.release(page);
                   if (!slot.isClosed()) {
-                    answer.accept(loaded);
-                    context.ready(slot);
+                    arrived(loaded, answer);
                   }
                 }));
+  }
+
+  private void arrived(EntryLoader.Loaded loaded, Consumer<EntryLoader.Loaded> answer) {
+    StoreException failure = loaded.failure();
+    if (failure == null || failure.reason() == StoreException.Reason.NOT_FOUND) {
+      deliver(loaded, answer);
+      return;
+    }
+    report(failure);
+    // The entry may be repaired before the answer is delivered, so that names no failure.
+    EntryLoader.Loaded nothing = new EntryLoader.Loaded(loaded.page(), null, List.of(), null);
+    context.failedLoads.add(
+        slot.groupId(), failure.index(), context.turnNanos, () -> deliver(nothing, answer));
+  }
+
+  private void deliver(EntryLoader.Loaded loaded, Consumer<EntryLoader.Loaded> answer) {
+    if (!slot.isClosed()) {
+      answer.accept(loaded);
+      context.ready(slot);
+    }
+  }
+
+  /** Entries that leave the log are no longer damaged. */
+  void endRemovedDamage(Effects effects) {
+    DamagedEntries damage = context.parts.views().damage();
+    if (effects.reset() != null) {
+      damage.forget(slot.groupId());
+    }
+    if (effects.logStart() != null) {
+      damage.remove(slot.groupId(), 0, effects.logStart().index());
+    }
+    if (effects.truncateFrom() != 0) {
+      damage.remove(slot.groupId(), effects.truncateFrom(), Long.MAX_VALUE);
+    }
   }
 
   /** Asks for a turn when the loader has room again. */
@@ -201,12 +227,12 @@ final class SlotLoads {
     context.ready(slot);
   }
 
-  /** An entry could not be read. */
+  /** An entry could not be read. Any thread. */
   void report(StoreException failure) {
     if (failure.reason() == StoreException.Reason.NEWER_VERSION) {
       slot.newer(String.valueOf(failure.getMessage()));
     } else {
-      context.parts.views().report(slot.groupId(), failure);
+      context.parts.views().damage().report(slot.groupId(), failure);
     }
   }
 }

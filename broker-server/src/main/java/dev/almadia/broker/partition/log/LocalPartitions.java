@@ -53,6 +53,7 @@ public final class LocalPartitions {
   private final ArrayPool arrays =
       new ArrayPool(Math.min(POOLED_BYTES_MAX, Runtime.getRuntime().maxMemory() / 16));
   private final ReadPool filterLane;
+  private final DamagedLogs damage;
   private final PartitionTransactions transactions;
   private final Map<Long, Partition> open = new ConcurrentHashMap<>();
 
@@ -67,6 +68,7 @@ public final class LocalPartitions {
     filterLane =
         new ReadPool(broker.brokerId(), task -> broker.readPool().executor().execute(task))
             .newLane();
+    damage = new DamagedLogs(broker, parts.store());
     transactions = new PartitionTransactions(this);
     Metric.READ_ALLOCATED_BYTES.read(broker.meters(), arrays, ArrayPool::allocatedBytes);
     Metric.PRODUCERS.read(broker.meters(), this, all -> all.sum(PartitionMachine::producerCount));
@@ -95,6 +97,11 @@ public final class LocalPartitions {
   /** Pooled memory for the records of one read. */
   public Lease newLease() {
     return new Lease(arrays);
+  }
+
+  /** The damaged entries of all local replicas, those of the metadata and coordinators too. */
+  public DamagedLogs damage() {
+    return damage;
   }
 
   public LocalSegments segments() {

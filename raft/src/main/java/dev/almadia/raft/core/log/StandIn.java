@@ -63,7 +63,8 @@ public record StandIn(
   /** The entry that takes the place of the one with this header. */
   public Entry replacing(long groupId, EntryHeader original) {
     ByteBuffer out =
-        ByteBuffer.allocate(HEAD_BYTES + (state == null ? 0 : 2 * Long.BYTES + state.state().length));
+        ByteBuffer.allocate(
+            HEAD_BYTES + (state == null ? 0 : 2 * Long.BYTES + state.state().length));
     out.put(VERSION).put((byte) kind.number()).putLong(firstOffset).putLong(carrierIndex);
     if (state != null) {
       out.putLong(state.id().term()).putLong(state.index()).put(state.state());
@@ -71,6 +72,7 @@ public record StandIn(
     return Entry.seal(
         groupId,
         new EntryId(original.term(), original.index()),
-        new EntryDraft(EntryKind.LOST, original.nextOffset(), original.maxTimestampMs(), out.array()));
+        new EntryDraft(
+            EntryKind.LOST, original.nextOffset(), original.maxTimestampMs(), out.array()));
   }
 }
