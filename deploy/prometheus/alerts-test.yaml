@@ -276,6 +276,22 @@ tests:
               runbook: docs/alerts.md#replica_damaged
       - {alertname: AlmadiaReplicaDamaged, eval_time: 13m}
 
+  - name: an entry is repaired between two scrapes
+    interval: 1m
+    input_series:
+      - {series: 'almadia_repaired_entries_total{instance="1"}', values: 0 0 1+0x15}
+    alert_rule_test:
+      - {alertname: AlmadiaReplicaDamaged, eval_time: 1m}
+      - alertname: AlmadiaReplicaDamaged
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1"}
+            exp_annotations:
+              summary: "1 found damaged data on its disk"
+              explain: REPLICA_DAMAGED
+              runbook: docs/alerts.md#replica_damaged
+      - {alertname: AlmadiaReplicaDamaged, eval_time: 13m}
+
   - name: 2 % of the syncs are slow on one broker, 0.5 % on the other
     interval: 1m
     input_series:

@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.partition.log.DamagedLogs;
 import dev.almadia.broker.partition.log.EntryDonor;
 import dev.almadia.broker.partition.log.ReplicaDigests;
 import dev.almadia.broker.partition.retention.RetentionImpacts;
@@ -66,6 +67,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final ReplicaReports reports;
   private final ReplicaDigests digests;
   private final EntryDonor donor;
+  private final DamagedLogs logs;
   private final BrokerStatuses statuses;
   private final ForcedRaftGroups forced;
   private final DamagedReplicas damaged;
@@ -86,6 +88,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     this.changes = new MetadataChanges(parts);
     this.reports = new ReplicaReports(parts);
     this.digests = new ReplicaDigests(parts.partitions());
+    this.logs = parts.partitions().damage();
     this.donor = new EntryDonor(parts.partitions());
     this.statuses = new BrokerStatuses(parts);
     this.forced = new ForcedRaftGroups(parts);
@@ -251,6 +254,6 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   @Override
   public void digestReplica(
       DigestReplicaRequest request, StreamObserver<DigestReplicaResponse> out) {
-    Answers.sendWhenDone(out, digests.digestLocally(request));
+    Answers.sendWhenDone(out, logs.withAllDamage(request, digests.digestLocally(request)));
   }
 }

@@ -95,7 +95,7 @@ final class ClusterMeters {
   private void measurePartitions(MetadataImage image) {
     List<PartitionImage> ledHere = new ArrayList<>();
     int leaderlessCount = 0;
-    int damagedCount = 0;
+    int damagedCount = isDamaged(MetadataImage.METADATA_GROUP) ? 1 : 0;
     for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
       long raftGroupId = placed.partition().raftGroupId();
       int leader = leaderOf(raftGroupId);
@@ -104,7 +104,7 @@ final class ClusterMeters {
       } else if (leader == 0) {
         leaderlessCount++;
       }
-      if (context.raft().problem(raftGroupId) != null && !context.raft().isNewer(raftGroupId)) {
+      if (isDamaged(raftGroupId)) {
         damagedCount++;
       }
     }
@@ -118,6 +118,11 @@ final class ClusterMeters {
               .thenAccept(answers -> underReplicated.set(Collections.frequency(answers, true)));
       Async.detach(asking);
     }
+  }
+
+  private boolean isDamaged(long raftGroupId) {
+    return (context.raft().problem(raftGroupId) != null && !context.raft().isNewer(raftGroupId))
+        || !context.raft().damage(raftGroupId).isEmpty();
   }
 
   /**

@@ -6,6 +6,7 @@ import dev.almadia.broker.cluster.core.Upgrades;
 import dev.almadia.broker.cluster.core.health.AdvisoryRules;
 import dev.almadia.broker.cluster.core.health.BackupFindings;
 import dev.almadia.broker.cluster.core.health.BrokerReading;
+import dev.almadia.broker.cluster.core.health.DamageFindings;
 import dev.almadia.broker.cluster.core.health.DiskFindings;
 import dev.almadia.broker.cluster.core.health.Obstacles;
 import dev.almadia.broker.cluster.core.health.RepairHints;
@@ -169,8 +170,10 @@ final class HealthCheck {
     }
     for (int broker : image.brokers().keySet()) {
       ReplicaReport own = reports.of(broker, MetadataImage.METADATA_GROUP);
-      if (own != null && !own.getProblem().isEmpty() && !reports.refusals().containsKey(broker)) {
-        findings.add(RepairHints.ofServing(image, broker, own.getProblem()));
+      if (own != null
+          && !DamageFindings.problemOf(own).isEmpty()
+          && !reports.refusals().containsKey(broker)) {
+        findings.add(DamageFindings.ofMetadata(image, broker, own));
       }
     }
     for (int broker : image.metadataGroup().voterBrokers()) {
@@ -239,7 +242,7 @@ final class HealthCheck {
       for (int broker : partition.partition().replicas()) {
         ReplicaReport report = reports.of(broker, partition.partition().raftGroupId());
 
-        if (report != null && !report.getProblem().isEmpty()) {
+        if (report != null && !DamageFindings.problemOf(report).isEmpty()) {
           addProblem(partition, broker, report);
         }
         if (report != null) {
@@ -325,7 +328,9 @@ final class HealthCheck {
               + report.getMissingFromOffset()
               + " to "
               + (report.getMissingToOffset() - 1),
-          "put the file back from a backup, or give those records up: almadia explain SEGMENT_LOST");
+          "put the file back from a backup, or give those records up: "
+              + RepairHints.giveUp(partition)
+              + "; see: almadia explain SEGMENT_LOST");
     } else if (!report.getProblem().isEmpty() && failingCount++ < NAMED_MAX) {
       add(
           "SEGMENTS_FAILING",
@@ -349,19 +354,7 @@ final class HealthCheck {
           "install that version on broker " + broker + "; the replica then resumes");
       return;
     }
-    add(
-        "REPLICA_DAMAGED",
-        Severity.SEVERITY_CRITICAL,
-        nameOf(partition) + "/replicas/" + broker,
-        "the replica of "
-            + partition.topic().name()
-            + "/"
-            + partition.partition().partition()
-            + " on broker "
-            + broker
-            + " is damaged and not served: "
-            + problem,
-        RepairHints.ofPartition(broker));
+    findings.add(DamageFindings.ofPartition(image, partition, broker, report));
   }
 
   private void addAll(

@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.ReplicaReports.Reports;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.partition.log.DamagedLogs;
 import dev.almadia.broker.partition.log.ReplicaDigests;
 import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.broker.routing.Async;
@@ -49,6 +50,7 @@ final class PartitionVerifier {
   private final Forwarder forwarder;
   private final ReplicaReports reports;
   private final ReplicaDigests own;
+  private final DamagedLogs damage;
   private final SegmentVerifier segments;
 
   PartitionVerifier(ControlParts parts, ReplicaReports reports, SegmentJobs copies) {
@@ -56,6 +58,7 @@ final class PartitionVerifier {
     this.context = parts.context();
     this.forwarder = parts.forwarder();
     this.reports = reports;
+    this.damage = parts.partitions().damage();
     this.own = new ReplicaDigests(parts.partitions());
   }
 
@@ -199,6 +202,7 @@ final class PartitionVerifier {
               .setGroupId(raftGroupId)
               .setFromIndex(from)
               .setToIndex(to)
+              .setAllDamage(true)
               .build();
       Map<Integer, CompletableFuture<Digest>> calls = new TreeMap<>();
       for (int broker : brokers) {
@@ -219,7 +223,7 @@ final class PartitionVerifier {
     private CompletableFuture<DigestReplicaResponse> digest(
         int broker, DigestReplicaRequest request) {
       if (broker == context.brokerId()) {
-        return own.digestLocally(request);
+        return damage.withAllDamage(request, own.digestLocally(request));
       }
       return forwarder.unary(
           Forwarder.Destination.of(broker),

@@ -2,6 +2,7 @@
 package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.cluster.ReplicaReports.Reports;
+import dev.almadia.broker.cluster.core.health.DamageFindings;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.raft.core.config.ReplicaId;
@@ -58,7 +59,7 @@ final class Partitions {
     for (int broker : wanted) {
       ReplicaReport report = reports.of(broker, partition.partition().raftGroupId());
       if (report == null
-          || !report.getProblem().isEmpty()
+          || !DamageFindings.problemOf(report).isEmpty()
           || report.getSegments().getMissing() > 0) {
         return true;
       }
@@ -133,7 +134,8 @@ final class Partitions {
         .setCommitIndex(report.getCommitIndex())
         .setHighWatermark(report.getHighWatermark())
         .setMissingSegments(report.getSegments().getMissing())
-        .setProblem(report.getProblem());
+        .addAllDamage(report.getDamageList())
+        .setProblem(DamageFindings.problemOf(report));
     if (leader != null) {
       state.setLagEntries(Math.max(0, leader.getLastIndex() - report.getLastIndex()));
     }

@@ -55,6 +55,16 @@ public enum Metric {
       "Elections and leader transfers in the cluster that this broker has seen"),
   REPLICAS_DAMAGED(
       Kind.GAUGE, "almadia.replicas.damaged", "replicas", "Damaged replicas on this broker"),
+  REPAIRED_ENTRIES(
+      Kind.COUNTER,
+      "almadia.repaired.entries",
+      "",
+      "Damaged entries that this broker has replaced by intact copies"),
+  REPAIRED_BYTES(
+      Kind.COUNTER,
+      "almadia.repaired.bytes",
+      "bytes",
+      "Payloads of the entries that this broker has repaired"),
   OPERATIONS_BLOCKED(
       Kind.GAUGE,
       "almadia.operations.blocked",

@@ -24,6 +24,7 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.partition.repair.EntryRepairs;
 import dev.almadia.broker.routing.Loop;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.raft.core.config.GroupConfig;
@@ -59,6 +60,7 @@ final class MembershipLoop implements AutoCloseable {
   private final DiskGuard disk;
   private final DiskRollbackHandler rollback;
   private final MetadataRebuild rebuild;
+  private final EntryRepairs repairs;
   private final LoneReplicas lone;
   private final UnsupportedReplicas unsupported;
   private final Readiness readiness;
@@ -98,6 +100,17 @@ final class MembershipLoop implements AutoCloseable {
                 partitions::isCaughtUp,
                 partitions::freeze,
                 restarts.withData()));
+    repairs =
+        new EntryRepairs(
+            broker,
+            new EntryRepairs.Parts(
+                broker.store(),
+                broker.partitions(),
+                peers.forwarder(),
+                peers.directory()::wanted,
+                partitions::isCaughtUp),
+            broker.identity(),
+            platform.noteThread());
     lone = new LoneReplicas(broker, parts.repairs(), partitions::isCaughtUp);
     unsupported = new UnsupportedReplicas(broker);
     readiness =
@@ -208,11 +221,16 @@ final class MembershipLoop implements AutoCloseable {
             boolean unused = whenFull.turn();
           }
           moves.turn();
-          rebuild.turn(
-              joining.leaderOfOthers() != 0
-                  ? joining.leaderOfOthers()
-                  : broker.router().leaderOf(MetadataImage.METADATA_GROUP).brokerId(),
-              joining.metadataLife());
+          if (raftStarted) {
+            repairs.turn();
+          }
+          if (!repairs.mayHeal(MetadataImage.METADATA_GROUP)) {
+            rebuild.turn(
+                joining.leaderOfOthers() != 0
+                    ? joining.leaderOfOthers()
+                    : broker.router().leaderOf(MetadataImage.METADATA_GROUP).brokerId(),
+                joining.metadataLife());
+          }
           lone.turn();
         });
   }
@@ -231,8 +249,9 @@ final class MembershipLoop implements AutoCloseable {
           trimMetadataLog();
           peers.exchangeStatus();
           handleRollback(joining);
-          damage.learn(broker.store().harmedReplicas());
-          damage.turn(partitions.damaged(), partitions::isVoting);
+          damage.turn(
+              partitions.damaged().stream().filter(id -> !repairs.mayHeal(id)).toList(),
+              partitions::isVoting);
           unsupported.turn(partitions.newer());
         });
   }

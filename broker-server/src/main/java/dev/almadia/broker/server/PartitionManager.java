@@ -26,9 +26,7 @@ import dev.almadia.raft.store.RestoredGroup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
  * Opens and destroys this broker's replicas as the metadata demands, and gives each Raft group its
@@ -69,8 +67,8 @@ final class PartitionManager implements MetadataListener {
    */
   private final Map<Long, Integer> damaged = new TreeMap<>();
 
-  /** Raft groups whose local replica was found damaged at startup and does not run. */
-  private final Set<Long> unreadable = new ConcurrentSkipListSet<>();
+  /** The stored ids of the replicas that were found damaged at startup, by Raft group. */
+  private final Map<Long, Integer> resumable = new TreeMap<>();
 
   /** The newest metadata image. */
   // Written by the shard thread, read by any.
@@ -114,7 +112,7 @@ final class PartitionManager implements MetadataListener {
       }
       RestoredLog log = raftGroup.log();
       if (log == null) {
-        unreadable.add(raftGroup.groupId());
+        resumable.put(raftGroup.groupId(), raftGroup.selfId());
       }
       int selfId = log == null ? DAMAGED : log.selfId();
       running.put(raftGroup.groupId(), selfId);
@@ -235,20 +233,16 @@ final class PartitionManager implements MetadataListener {
     for (PartitionImage partition : topic.partitions()) {
       long raftGroupId = partition.raftGroupId();
       int wanted = partition.replicaOn(self);
-      int present = running.getOrDefault(raftGroupId, 0);
-      if (present == DAMAGED) {
-        if (!isGivenUp(raftGroupId, wanted)) {
-          continue;
-        }
+      int present = presentIn(raftGroupId);
+      if (present == DAMAGED && isGivenUp(raftGroupId, wanted)) {
         // The store begins a damaged Raft group anew as a later life, in one write.
         running.remove(raftGroupId);
-        unreadable.remove(raftGroupId);
         damaged.remove(raftGroupId);
         present = 0;
       }
       // Another one than the one that is here: that one has left its Raft group, or never counts
       // again.
-      if (present != 0 && present != wanted && caughtUp) {
+      if (present != 0 && present != DAMAGED && present != wanted && caughtUp) {
         destroy(raftGroupId);
         present = 0;
       }
@@ -263,6 +257,19 @@ final class PartitionManager implements MetadataListener {
             new MemberTarget(partition.targetRevision(), partition.target(), List.of()));
       }
     }
+  }
+
+  /** The id of the local replica; 0 for none. A damaged one may have started after a repair. */
+  private int presentIn(long raftGroupId) {
+    int known = running.getOrDefault(raftGroupId, 0);
+    GroupView view = known == DAMAGED ? raft.view(raftGroupId) : null;
+    if (view == null || view.selfId() != resumable.getOrDefault(raftGroupId, 0)) {
+      return known;
+    }
+    running.put(raftGroupId, view.selfId());
+    damaged.remove(raftGroupId);
+    resumable.remove(raftGroupId);
+    return view.selfId();
   }
 
   /**
@@ -303,7 +310,7 @@ final class PartitionManager implements MetadataListener {
    * thread.
    */
   boolean isVoting(long raftGroupId) {
-    return !unreadable.contains(raftGroupId) && !raft.isHeld(raftGroupId);
+    return raft.view(raftGroupId) != null && !raft.isHeld(raftGroupId);
   }
 
   /**
@@ -338,7 +345,6 @@ final class PartitionManager implements MetadataListener {
   /** It may have voted before the repair, so it counts as damaged until it has a new life. */
   private void openForgotten(long raftGroupId, int replicaId) {
     running.put(raftGroupId, DAMAGED);
-    unreadable.add(raftGroupId);
     damaged.put(raftGroupId, replicaId);
     raft.open(
         new GroupSpec(
@@ -358,11 +364,12 @@ final class PartitionManager implements MetadataListener {
   }
 
   private void destroy(long raftGroupId) {
-    Integer replicaId = running.remove(raftGroupId);
+    int replicaId = presentIn(raftGroupId);
+    running.remove(raftGroupId);
     partitions.closed(raftGroupId);
     coordinators.closed(raftGroupId);
-    if (replicaId != null && replicaId != DAMAGED) {
-      raft.close(raftGroupId, true);
+    if (replicaId != 0) {
+      raft.close(raftGroupId, replicaId != DAMAGED);
     }
   }
 }

@@ -57,6 +57,11 @@ public interface LogStore extends AutoCloseable {
   /** All groups on disk, also damaged ones; called once at the start. */
   List<RestoredGroup> restore();
 
+  /** The stored term of a group, also of a damaged one; 0 if it is unknown. Any thread. */
+  default long term(long groupId) {
+    return 0;
+  }
+
   /**
    * Tries again to restore a group that was restored as damaged, after a repair or a good read. An
    * intact result ends the group's fault, so it takes writes again. Any thread; it blocks.

@@ -1,19 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.partition.core.repair.CopyChoice;
+import dev.almadia.broker.partition.core.repair.DamageTexts;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.internal.v1.DigestReplicaRequest;
+import dev.almadia.internal.v1.DigestReplicaResponse;
 import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.Probe;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.DamagedRange;
+import dev.almadia.v1.ErrorReason;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DamagedLogs {
   private static final long PROBE_BYTES = 2 << 20;
+  private static final long SURVEYED_RANGES_MAX = 1000;
 
   private final BrokerContext broker;
   private final LogStore store;
@@ -41,13 +52,15 @@ public final class DamagedLogs {
   /** The known damage of a replica. Unknown offsets are those of the whole log. Any thread. */
   public List<DamagedRange> ranges(long raftGroupId) {
     List<Damage> damage = broker.raft().damage(raftGroupId);
-    return damage.isEmpty() ? List.of() : damage.stream().map(this::rangeOf).toList();
+    return damage.isEmpty()
+        ? List.of()
+        : damage.stream()
+            .map(one -> rangeOf(one, nextOffsets.getOrDefault(raftGroupId, Map.of())))
+            .toList();
   }
 
-  /** The range with its offsets, as far as the last probe has found them. Any thread. */
-  public DamagedRange rangeOf(Damage damage) {
+  private DamagedRange rangeOf(Damage damage, Map<Long, Long> known) {
     GroupView view = broker.raft().view(damage.groupId());
-    Map<Long, Long> known = nextOffsets.getOrDefault(damage.groupId(), Map.of());
     long fromOffset =
         known.getOrDefault(damage.fromIndex() - 1, view == null ? 0 : view.logStartOffset());
     long toOffset = known.getOrDefault(damage.toIndex(), view == null ? 0 : view.highWatermark());
@@ -79,22 +92,108 @@ public final class DamagedLogs {
     return probe;
   }
 
+  /** Gathers what identifies unreadable entries. */
+  public CopyChoice newChoice(Damage found) {
+    long raftGroupId = found.groupId();
+    // The known range may go on behind the probe, and the headers in it may be unreadable.
+    Damage whole =
+        broker.raft().damage(raftGroupId).stream()
+            .filter(one -> one.fromIndex() <= found.fromIndex() && found.toIndex() <= one.toIndex())
+            .findFirst()
+            .orElse(found);
+    GroupView view = broker.raft().view(raftGroupId);
+    EntryId witness = new EntryId(termAt(raftGroupId, whole.toIndex() + 1), whole.toIndex() + 1);
+    if (witness.term() == 0
+        && view != null
+        && view.durableIndex() == view.lastIndex()
+        && view.lastIndex() >= found.toIndex()) {
+      witness = new EntryId(view.lastTerm(), view.lastIndex());
+    }
+    return new CopyChoice(
+        found,
+        new CopyChoice.Own(
+            termAt(raftGroupId, whole.fromIndex() - 1),
+            witness.term() > 0 ? witness.term() : store.term(raftGroupId),
+            witness,
+            view == null ? 0 : view.term(),
+            view == null ? 0 : Math.min(view.commitIndex(), view.durableIndex())));
+  }
+
+  /**
+   * Adds all damage of a replica to the outcome of its digest, which ends at the first. Any thread.
+   */
+  public CompletableFuture<DigestReplicaResponse> withAllDamage(
+      DigestReplicaRequest request, CompletableFuture<DigestReplicaResponse> digest) {
+    return !request.getAllDamage()
+        ? digest
+        : Async.decided(digest)
+            .thenCompose(
+                outcome -> {
+                  boolean isCorrupt =
+                      outcome.isRefused()
+                          && outcome.error().reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION;
+                  if (!isCorrupt && broker.raft().damage(request.getGroupId()).isEmpty()) {
+                    return digest;
+                  }
+                  return broker
+                      .readPool()
+                      .supply(() -> survey(request))
+                      .thenCompose(
+                          found ->
+                              found.isEmpty()
+                                  ? digest
+                                  : Async.refused(
+                                      BrokerError.of(
+                                          ErrorReason.ERROR_REASON_DATA_CORRUPTION,
+                                          "The replica on broker "
+                                              + broker.brokerId()
+                                              + " is damaged: it cannot read "
+                                              + DamageTexts.of(found),
+                                          "broker_id",
+                                          broker.brokerId(),
+                                          "group_id",
+                                          request.getGroupId())));
+                });
+  }
+
+  /** Keeps its own list, because repairs end the known ranges while it reads. */
+  private List<DamagedRange> survey(DigestReplicaRequest request) {
+    List<DamagedRange> found = new ArrayList<>();
+    for (long index = request.getFromIndex();
+        index <= request.getToIndex() && !broker.isStopping(); ) {
+      Probe probe = probe(request.getGroupId(), index, request.getToIndex());
+      probe.damage().stream()
+          .limit(SURVEYED_RANGES_MAX - found.size())
+          .map(one -> rangeOf(one, edgesOf(one, Map.of())))
+          .forEach(found::add);
+      index = probe.nextIndex();
+    }
+    return found;
+  }
+
   private void locate(long raftGroupId) {
     Map<Long, Long> before = nextOffsets.getOrDefault(raftGroupId, Map.of());
     Map<Long, Long> found = new HashMap<>();
     for (Damage damage : broker.raft().damage(raftGroupId)) {
-      long prevIndex = damage.fromIndex() - 1;
-      for (long edge : List.of(prevIndex, damage.toIndex())) {
-        Long offset = before.containsKey(edge) ? before.get(edge) : nextOffset(raftGroupId, edge);
-        if (offset == null && edge != prevIndex) {
-          offset = nextOffset(raftGroupId, edge + 1);
-        }
-        if (offset != null) {
-          found.put(edge, offset);
-        }
-      }
+      found.putAll(edgesOf(damage, before));
     }
     nextOffsets.compute(raftGroupId, (id, old) -> found.isEmpty() ? null : found);
+  }
+
+  private Map<Long, Long> edgesOf(Damage damage, Map<Long, Long> before) {
+    long raftGroupId = damage.groupId();
+    Map<Long, Long> found = new HashMap<>();
+    long prevIndex = damage.fromIndex() - 1;
+    for (long edge : List.of(prevIndex, damage.toIndex())) {
+      Long offset = before.containsKey(edge) ? before.get(edge) : nextOffset(raftGroupId, edge);
+      if (offset == null && edge != prevIndex) {
+        offset = nextOffset(raftGroupId, edge + 1);
+      }
+      if (offset != null) {
+        found.put(edge, offset);
+      }
+    }
+    return found;
   }
 
   private @Nullable Long nextOffset(long raftGroupId, long index) {

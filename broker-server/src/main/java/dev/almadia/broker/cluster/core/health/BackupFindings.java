@@ -67,7 +67,9 @@ public final class BackupFindings {
                   + (report.getLostObjects() > 1
                       ? "; and " + (report.getLostObjects() - 1) + " more"
                       : ""),
-              "a replica that has the file uploads it again. If this stays, put the object back or give those records up: almadia explain OBJECT_LOST"));
+              "a replica that has the file uploads it again. If this stays, put the object back or give those records up: "
+                  + RepairHints.giveUp(partition)
+                  + "; see: almadia explain OBJECT_LOST"));
     }
   }
 

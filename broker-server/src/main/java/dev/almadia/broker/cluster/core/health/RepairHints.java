@@ -2,13 +2,15 @@
 package dev.almadia.broker.cluster.core.health;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.v1.Finding;
-import dev.almadia.v1.Severity;
 
 /** The ways out for damaged replicas and directories. Each text is true on any broker. Pure. */
 public final class RepairHints {
+  private static final String WAIT =
+      "wait a minute, because the broker tries again; check the disk and its free space";
+
   private RepairHints() {}
 
   /** The command that salvages a directory. */
@@ -43,18 +45,32 @@ public final class RepairHints {
         + recover(brokerId);
   }
 
-  /** A broker that still serves has a damaged replica of the metadata. */
-  public static Finding ofServing(MetadataImage image, int brokerId, String problem) {
-    return Finding.newBuilder()
-        .setCode("REPLICA_DAMAGED")
-        .setSeverity(Severity.SEVERITY_CRITICAL)
-        .setResource("metadata/replicas/" + brokerId)
-        .setMessage("broker " + brokerId + " has a damaged replica of the metadata: " + problem)
-        .setHint(
-            ofMetadata(
-                brokerId,
-                image.brokers().size() == 1,
-                !Features.isUsed(Feature.METADATA_REBUILDS, image)))
-        .build();
+  /** The command that plans to give up what no replica can read. */
+  public static String giveUp(PartitionOfTopic placed) {
+    return "almadia partitions give-up "
+        + placed.topic().name()
+        + " "
+        + placed.partition().partition()
+        + " --dry-run";
+  }
+
+  /** The steps for unreadable entries, the least destructive one first. */
+  static String ofEntries(MetadataImage image, PartitionOfTopic placed) {
+    return WAIT
+        + (placed.partition().present().size() > 1
+            ? "; start the brokers of the other replicas, which may have copies"
+            : "")
+        + (Features.isUsed(Feature.LOST_BATCHES, image)
+            ? ""
+            : "; if it stays, finish the upgrade: almadia cluster upgrade finish")
+        + "; if no replica can read these records: "
+        + giveUp(placed);
+  }
+
+  static String ofMetadataEntries(boolean isAlone) {
+    return WAIT
+        + (isAlone
+            ? "; if it stays, stop the broker, and run: " + repair("DIR")
+            : "; start the other brokers, which have copies");
   }
 }
