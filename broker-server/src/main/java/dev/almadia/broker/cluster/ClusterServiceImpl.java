@@ -42,6 +42,8 @@ import dev.almadia.v1.GetServerInfoResponse;
 import dev.almadia.v1.GetSettingsRequest;
 import dev.almadia.v1.GetSettingsResponse;
 import dev.almadia.v1.GetUpgradeRequest;
+import dev.almadia.v1.GiveUpBatchesRequest;
+import dev.almadia.v1.GiveUpBatchesResponse;
 import dev.almadia.v1.ListBrokersRequest;
 import dev.almadia.v1.ListBrokersResponse;
 import dev.almadia.v1.ListOperationsRequest;
@@ -107,8 +109,8 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   private final HealthQueries health;
   private final MonitorQueries monitor;
 
-  /** The ways out of a loss of disks. */
-  record Recoveries(UnsafeRecovery unsafe, PartitionRestore restore) {}
+  /** The ways out of a loss of disks or batches. */
+  record Recoveries(UnsafeRecovery unsafe, PartitionRestore restore, BatchLosses losses) {}
 
   ClusterServiceImpl(
       ControlParts parts,
@@ -339,6 +341,12 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   public void restorePartition(
       RestorePartitionRequest request, StreamObserver<RestorePartitionResponse> out) {
     Answers.sendWhenDone(out, recoveries.restore().start(CallContext.current(), request));
+  }
+
+  @Override
+  public void giveUpBatches(
+      GiveUpBatchesRequest request, StreamObserver<GiveUpBatchesResponse> out) {
+    Answers.sendWhenDone(out, recoveries.losses().giveUp(request, CallContext.current()));
   }
 
   @Override

@@ -10,22 +10,22 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
-import java.util.List;
+import io.grpc.ServerServiceDefinition;
 
-/** Creates the services for topics, brokers and the cluster. */
+/** Creates the services for brokers and the cluster. */
 public final class ControlServices {
   private ControlServices() {}
 
   /**
-   * The public services, which also take forwarded calls. Starts the cluster controller, which
-   * shares their facts, and the recording of events and load.
+   * ClusterService, which also takes forwarded calls. Starts the cluster controller, which shares
+   * its facts, and the recording of events and load.
    */
-  public static List<BindableService> forClients(
+  public static ServerServiceDefinition forClients(
       ControlParts parts,
       TransactionLister transactions,
       QueueLister queues,
       GroupRewinder groups,
-      TopicServiceImpl topics) {
+      BatchLosses losses) {
     ReplicaReports reports = new ReplicaReports(parts);
     ClusterFactsCollector collector = new ClusterFactsCollector(parts, reports);
     new ControllerLoop(parts, collector).start();
@@ -40,16 +40,13 @@ public final class ControlServices {
             parts,
             new ClusterServiceImpl.Recoveries(
                 new UnsafeRecovery(parts, reports, collector, groups),
-                new PartitionRestore(parts, reports, groups)),
+                new PartitionRestore(parts, reports, groups),
+                losses),
             collector,
             watches,
             new HealthQueries(parts, collector, watches, transactions, queues));
-    return List.of(
-        topics,
-        () ->
-            ServerInterceptors.intercept(
-                cluster,
-                new EarlyHeaders(ClusterServiceGrpc.getWatchClusterMethod().getFullMethodName())));
+    return ServerInterceptors.intercept(
+        cluster, new EarlyHeaders(ClusterServiceGrpc.getWatchClusterMethod().getFullMethodName()));
   }
 
   /** For brokers: internal port only. */

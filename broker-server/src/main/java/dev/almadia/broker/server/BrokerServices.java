@@ -2,6 +2,7 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.backup.BackupServices;
+import dev.almadia.broker.cluster.BatchLosses;
 import dev.almadia.broker.cluster.CatchUpCheck;
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.ControlServices;
@@ -123,10 +124,10 @@ public final class BrokerServices implements AutoCloseable {
             views ->
                 lastEntries.endsOfHeld(views).thenCompose(ends -> rewinds.rewind(ends, false)));
     TopicServiceImpl topics = new TopicServiceImpl(parts, compaction, backup);
-    for (BindableService service :
-        ControlServices.forClients(parts, transactions.lister(), queues::list, rewinds, topics)) {
-      open.add(service.bindService());
-    }
+    BatchLosses losses = new BatchLosses(parts, segments.losses());
+    open.add(topics.bindService());
+    open.add(
+        ControlServices.forClients(parts, transactions.lister(), queues::list, rewinds, losses));
     open.add(new GroupServiceImpl(running, groups.calls(), data.offsetLookup()).bindService());
     open.add(transactions.forClients());
     open.add(queues.forClients());
@@ -143,6 +144,7 @@ public final class BrokerServices implements AutoCloseable {
     internal.add(queues.forBrokers());
     internal.add(schemaLog.forBrokers());
     internal.add(mirrors.forBrokers());
+    internal.add(losses.forBrokers());
     internal.add(access.forBrokers().bindService());
     internal.addAll(data.forBrokers());
     internal.add(groups.forBrokers().bindService());

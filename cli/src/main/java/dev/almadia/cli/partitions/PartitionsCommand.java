@@ -56,6 +56,7 @@ import picocli.CommandLine.Parameters;
       ReassignmentCommands.Move.class,
       MovesCommand.class,
       ReassignmentCommands.TransferLeader.class,
+      GiveUpCommand.class,
       UnsafeRecoverCommand.class,
       RestoreCommand.class
     })

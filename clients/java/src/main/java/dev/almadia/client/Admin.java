@@ -33,6 +33,8 @@ import dev.almadia.v1.GetServerInfoRequest;
 import dev.almadia.v1.GetServerInfoResponse;
 import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.GetUpgradeRequest;
+import dev.almadia.v1.GiveUpBatchesRequest;
+import dev.almadia.v1.GiveUpBatchesResponse;
 import dev.almadia.v1.ListBrokersRequest;
 import dev.almadia.v1.ListOperationsRequest;
 import dev.almadia.v1.ListOperationsResponse;
@@ -483,6 +485,17 @@ public final class Admin {
   public RestorePartitionResponse restorePartition(
       RestorePartitionRequest request, Duration deadline) {
     var method = ClusterServiceGrpc.getRestorePartitionMethod();
+    return request.getValidateOnly()
+        ? calls.read(method, request, deadline, deadline)
+        : calls.write(method, request, deadline);
+  }
+
+  /**
+   * Gives up the damaged batches of a partition that no replica can read. Their records are lost.
+   * Call it with {@code validate_only} first, and then with the {@code confirm} of that plan.
+   */
+  public GiveUpBatchesResponse giveUpBatches(GiveUpBatchesRequest request, Duration deadline) {
+    var method = ClusterServiceGrpc.getGiveUpBatchesMethod();
     return request.getValidateOnly()
         ? calls.read(method, request, deadline, deadline)
         : calls.write(method, request, deadline);

@@ -4,14 +4,18 @@ package dev.almadia.raft.shard;
 import dev.almadia.raft.core.Effects;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryId;
+import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.Invariant;
 import dev.almadia.raft.core.InvariantViolation;
 import dev.almadia.raft.core.Message;
 import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.RestoredLog;
+import dev.almadia.raft.core.log.StandIn;
 import dev.almadia.raft.store.StoreException;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +36,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The forced leader continues from its log's end ({@link #endAt}). Other replicas notice at
  * entry 150, whose term differs from the checkpoint's. They report a problem and stop serving.
+ *
+ * <p><b>Entries that were given up.</b> If a {@link StandIn} names a state, the machine takes that
+ * state instead of the entries up to it. It first waits until those are committed here, so this
+ * state is never ahead of the log.
  */
 final class Applier {
   /** More would delay the other groups of the shard. */
@@ -71,6 +79,14 @@ final class Applier {
 
   /** Whether the state is unusable: it belongs to another log, or needs a newer version. */
   private boolean isLost;
+
+  /** The next entry is this stand-in, and its state is to be read from the carrier. */
+  private record Detour(Entry standIn, long carrierIndex, EntryId stateId) {}
+
+  private @Nullable Detour detour;
+
+  /** Index of the last state that came from a carrier. It is saved at once. */
+  private long carriedIndex;
 
   Applier(GroupSlot slot, StateMachine machine, TailCache.GroupTail tail, RestoredLog restored) {
     this.slot = slot;
@@ -133,6 +149,7 @@ final class Applier {
       throw new InvariantViolation("a machine lost the entries up to " + reset.start());
     }
     isLost = false;
+    detour = null;
     restore(checkpoint);
   }
 
@@ -171,7 +188,8 @@ final class Applier {
 
   /** Whether the log has grown enough since the newest checkpoint to justify another one. */
   boolean isCheckpointDue() {
-    return hasGrownBy(slot.limits().checkpointBytes());
+    return hasGrownBy(slot.limits().checkpointBytes())
+        || (savedIndex < carriedIndex && isChanged());
   }
 
   /**
@@ -184,7 +202,7 @@ final class Applier {
 
   /** The lowest index of a checkpoint that will do for a log that starts after this index. */
   long checkpointIndexMin(long startIndex) {
-    return Math.max(startIndex, machine.checkpointIndexMin());
+    return Math.max(Math.max(startIndex, carriedIndex), machine.checkpointIndexMin());
   }
 
   /** Index of the newest checkpoint that was given out, 0 for none. */
@@ -210,28 +228,86 @@ final class Applier {
       if (applied >= ENTRIES_PER_TURN_MAX || bytes >= BYTES_PER_TURN_MAX) {
         return true;
       }
-      Entry entry = next();
+      if (detour != null
+          && commitIndex < detour.stateId().index()
+          && mayReach(detour.stateId(), commitIndex)) {
+        return false;
+      }
+      Entry entry =
+          detour == null || mayReach(detour.stateId(), commitIndex) ? next() : detour.standIn();
       if (entry == null) {
         load(commitIndex);
         return false;
       }
-      Invariant.check(entry.index() == appliedIndex + 1, "applied out of order: {}", entry.index());
       try {
-        machine.apply(entry);
+        if (detour == null && entry.kind() != EntryKind.LOST) {
+          apply(entry);
+        } else {
+          follow(entry, commitIndex);
+        }
       } catch (NewerVersionException e) {
         // Half applied perhaps: nobody may ask for this state any more.
         isLost = true;
         slot.newer(e.found() + " at index " + entry.index());
         return false;
       }
-      appliedIndex++;
-      appliedTerm = entry.term();
       applied++;
       bytes += entry.costBytes();
       bytesSinceSaved += entry.costBytes();
     }
     page = List.of();
     return false;
+  }
+
+  private void apply(Entry entry) {
+    Invariant.check(entry.index() == appliedIndex + 1, "applied out of order: {}", entry.index());
+    machine.apply(entry);
+    appliedIndex++;
+    appliedTerm = entry.term();
+  }
+
+  /** Takes a stand-in, or the carrier that it names. That one may have been given up in turn. */
+  private void follow(Entry entry, long commitIndex) {
+    Detour taken = detour;
+    Entry first = taken == null ? entry : taken.standIn();
+    StandIn standIn = entry.kind() == EntryKind.LOST ? StandIn.of(entry) : null;
+    Checkpoint state = standIn == null ? null : standIn.state();
+    detour = null;
+    if (standIn == null
+        || state == null
+        || !mayReach(state.id(), commitIndex)
+        || (taken != null && !mayReach(taken.stateId(), commitIndex))) {
+      apply(first);
+    } else if (standIn.carrierIndex() > entry.index() || commitIndex < state.index()) {
+      detour = new Detour(first, standIn.carrierIndex(), state.id());
+    } else {
+      machine.restore(state.state());
+      appliedIndex = state.index();
+      appliedTerm = state.id().term();
+      carriedIndex = appliedIndex;
+    }
+  }
+
+  /** False if this log will never have the entry, because an unsafe recovery has cut it off. */
+  private boolean mayReach(EntryId id, long commitIndex) {
+    return commitIndex >= id.index()
+        ? slot.termAt(id.index()) == id.term()
+        : slot.termAt(commitIndex) <= id.term() && !(slot.leads() && slot.lastIndex() < id.index());
+  }
+
+  private long nextIndex() {
+    return detour == null ? appliedIndex + 1 : detour.carrierIndex();
+  }
+
+  /** See {@link RaftGroups#memory}. */
+  ReplicaMemory memory(List<Long> indexes) {
+    EntryLoader.Anchor start = slot.logStart();
+    Map<Long, Long> terms = new TreeMap<>();
+    indexes.stream()
+        .filter(index -> index > start.id().index() && index <= slot.lastIndex())
+        .forEach(index -> terms.put(index, slot.termAt(index)));
+    return new ReplicaMemory(
+        keepsLog() || isLost ? null : checkpoint(), start.id().index(), start.nextOffset(), terms);
   }
 
   private void compareWithLog() {
@@ -247,7 +323,7 @@ final class Applier {
   }
 
   private @Nullable Entry next() {
-    long index = appliedIndex + 1;
+    long index = nextIndex();
     if (!page.isEmpty()) {
       long first = page.get(0).index();
       if (index >= first && index < first + page.size()) {
@@ -265,16 +341,12 @@ final class Applier {
     }
     // What is committed may not be durable here yet: a leader can be the slowest of its quorum.
     long toIndex = Math.min(commitIndex, slot.durableIndex());
-    if (toIndex > appliedIndex) {
+    if (toIndex >= nextIndex()) {
       loading =
           slot.loads()
               .read(
                   new EntryLoader.Page(
-                      slot.groupId(),
-                      appliedIndex + 1,
-                      toIndex,
-                      PAGE_BYTES,
-                      EntryLoader.Anchor.NONE),
+                      slot.groupId(), nextIndex(), toIndex, PAGE_BYTES, EntryLoader.Anchor.NONE),
                   this::loaded);
       if (!loading) {
         slot.loads().waitForRoom(machine.isVital());

@@ -182,6 +182,10 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     return closed;
   }
 
+  Applier applier() {
+    return applier;
+  }
+
   SlotLoads loads() {
     return loads;
   }

@@ -11,6 +11,7 @@ import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -138,6 +139,13 @@ public interface RaftGroups {
 
   /** Replaces the known {@link #damage} among these entries (inclusive) by what was found. */
   void setDamage(long groupId, long fromIndex, long toIndex, List<Damage> found);
+
+  /**
+   * The replica's state, and the terms of these entries.
+   *
+   * @return completed on the shard's thread; empty if the replica does not run
+   */
+  CompletableFuture<Optional<ReplicaMemory>> memory(long groupId, List<Long> indexes);
 
   /** Whether the replica runs, and has {@link #damage} in the next entry that it must apply. */
   boolean isBlocked(long groupId);

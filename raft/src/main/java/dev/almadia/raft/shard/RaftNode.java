@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -277,6 +278,16 @@ public final class RaftNode implements RaftGroups, PeerInbox {
   @Override
   public void setDamage(long groupId, long fromIndex, long toIndex, List<Damage> found) {
     views.damage().set(groupId, fromIndex, toIndex, found);
+    if (!found.isEmpty()) {
+      post(groupId, shard -> shard.saveStatePast(groupId, found.get(found.size() - 1).toIndex()));
+    }
+  }
+
+  @Override
+  public CompletableFuture<Optional<ReplicaMemory>> memory(long groupId, List<Long> indexes) {
+    CompletableFuture<Optional<ReplicaMemory>> answer = new CompletableFuture<>();
+    postInOrder(groupId, shard -> answer.complete(shard.memory(groupId, indexes)));
+    return answer;
   }
 
   @Override

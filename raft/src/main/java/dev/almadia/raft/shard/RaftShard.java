@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -542,6 +543,19 @@ public final class RaftShard implements RaftAgent {
   void peers(long groupId, Consumer<List<PeerStatus>> answer) {
     GroupSlot slot = slots.get(groupId);
     answer.accept(slot == null ? List.of() : slot.peers());
+  }
+
+  Optional<ReplicaMemory> memory(long groupId, List<Long> indexes) {
+    return Optional.ofNullable(slots.getOrDefault(groupId, held.get(groupId)))
+        .map(slot -> slot.applier().memory(indexes));
+  }
+
+  /** Saves a checkpoint if the next start would have to replay this damaged entry. */
+  void saveStatePast(long groupId, long index) {
+    GroupSlot slot = slots.get(groupId);
+    if (slot != null && slot.applier().savedIndex() < index) {
+      slot.saveState();
+    }
   }
 
   void connected(int brokerId) {

@@ -30,6 +30,9 @@ public interface StateMachine {
    * beginning or after the last {@link #restore}. Entries that do not affect the state must be
    * cheap: a partition sees every batch here.
    *
+   * <p>A {@code LOST} entry comes only if no replica's state included the original. The machine
+   * must then take later entries that rest on it.
+   *
    * @throws dev.almadia.raft.core.NewerVersionException if a newer version made the entry; the
    *     replica then stops, and the machine is asked for nothing any more
    */

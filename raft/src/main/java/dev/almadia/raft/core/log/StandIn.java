@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * given up with it name the carrier.
  *
  * <pre>
- * version 1 | kind 1 | first offset 8 | carrier's index 8 | in a carrier: term 8 | index 8 | state
+ * version 1 | kind 1 | first offset 8 | carrier's index 8 | if that is not 0: term 8 | index 8 | state
  * </pre>
  *
  * @param kind of the original; LOST if its header is lost too
  * @param firstOffset the lost offsets go from here to the entry's next offset
  * @param carrierIndex this entry or a later one; 0 if no replica's state included the original
- * @param state in the carrier, the state at its index or later; otherwise null
+ * @param state the state at the carrier's index or later; only the carrier has its bytes
  */
 public record StandIn(
     EntryKind kind, long firstOffset, long carrierIndex, @Nullable Checkpoint state) {

@@ -184,6 +184,10 @@ public final class PartitionMachine implements StateMachine {
         applyStamps(entry);
       }
       loggedBytes = growth.appliedBytes();
+    } else if (entry.kind() == EntryKind.LOST) {
+      // Only these two tables refuse entries that do not follow from the earlier ones.
+      kafka.allowGaps();
+      queues.allowGaps();
     }
     appliedEnd = entry.nextOffset();
   }
@@ -300,6 +304,7 @@ public final class PartitionMachine implements StateMachine {
     long offset = batch.firstOffset();
     for (DecisionPart part : batch.transaction().stamp().getMarkersList()) {
       KafkaMarker marker = part.getMarker();
+      kafka.abortOther(marker.getProducerId(), part.getId(), offset);
       kafka.end(index, marker, offset++);
       producers.applyMarker(marker.getProducerId(), marker.getEpoch(), batch.appendTimeMs());
       // One entry of a coordinator may have decided several transactions.

@@ -59,6 +59,19 @@ public final class QueueState {
     publish();
   }
 
+  /** Whether a transaction holds a row that the step rewrites. */
+  boolean holdsRowOf(QueueStep step) {
+    for (RowRun run : step.getRunsList()) {
+      for (int position = 0; position < run.getCount() && !holds.isEmpty(); position++) {
+        QueueRow old = rows.get(QueueRow.of(run, position).offset());
+        if (old != null && old.isHeld()) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
   /** Finishes those rows of a transaction that its commit names, and frees its other rows. */
   void endHolds(String transaction, List<HeldRow> named, long index) {
     List<Long> offsets = holds.remove(transaction);

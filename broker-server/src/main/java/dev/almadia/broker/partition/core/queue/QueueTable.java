@@ -22,6 +22,7 @@ public final class QueueTable {
   private long revision;
   private long lastChangeIndex;
   private long appliedIndex;
+  private boolean hasGaps;
 
   // Both are written by the shard thread. The map is replaced, never changed.
   private volatile SortedMap<Long, QueueState> queues = Collections.emptySortedMap();
@@ -37,10 +38,22 @@ public final class QueueTable {
     }
   }
 
+  /**
+   * Applies the stand-in of an entry that was given up. Steps that rest on it are left out, so
+   * their queue goes on from its state before the gap. Applying them would skip the jobs of a lost
+   * step.
+   */
+  public void allowGaps() {
+    hasGaps = true;
+  }
+
   public void apply(QueueChange change) {
     for (QueueStep step : change.getStepsList()) {
       QueueState queue = queues.get(step.getQueueId());
       long last = queue == null ? 0 : queue.lastStep;
+      if (hasGaps && (step.getNumber() != last + 1 || (queue != null && queue.holdsRowOf(step)))) {
+        continue;
+      }
       Invariant.check(
           step.getNumber() == last + 1,
           "step {} of a queue follows step {}",
@@ -109,6 +122,7 @@ public final class QueueTable {
     return QueueChange.newBuilder()
         .setRevision(revision)
         .setIndex(lastChangeIndex)
+        .setHasGaps(hasGaps)
         .setUnrolledBytes(unrolledBytes)
         .addAllSteps(queues.values().stream().map(QueueState::asStep).toList())
         .build();
@@ -118,6 +132,7 @@ public final class QueueTable {
     queues = Collections.emptySortedMap();
     state.getStepsList().forEach(step -> add(step).apply(step));
     revision = state.getRevision();
+    hasGaps = state.getHasGaps();
     lastChangeIndex = state.getIndex();
     unrolledBytes = state.getUnrolledBytes();
   }

@@ -14,33 +14,41 @@ public final class EntryCopies {
   private EntryCopies() {}
 
   public static EntryCopy encode(Entry entry) {
-    EntryCopy.Builder copy =
-        EntryCopy.newBuilder()
-            .setIndex(entry.index())
-            .setPayload(ByteString.copyFrom(entry.payloadView()));
-    copy.getHeaderBuilder()
-        .setTerm(entry.term())
-        .setKind(entry.kind().number())
-        .setNextOffset(entry.nextOffset())
-        .setMaxTimestampMs(entry.header().maxTimestampMs())
-        .setCrc32C(entry.header().crc32c());
-    return copy.build();
+    return EntryCopy.newBuilder()
+        .setIndex(entry.index())
+        .setHeader(encode(entry.header()))
+        .setPayload(ByteString.copyFrom(entry.payloadView()))
+        .build();
+  }
+
+  public static dev.almadia.internal.v1.EntryHeader encode(EntryHeader header) {
+    return dev.almadia.internal.v1.EntryHeader.newBuilder()
+        .setTerm(header.term())
+        .setKind(header.kind().number())
+        .setNextOffset(header.nextOffset())
+        .setMaxTimestampMs(header.maxTimestampMs())
+        .setCrc32C(header.crc32c())
+        .build();
+  }
+
+  public static EntryHeader decode(
+      long index, dev.almadia.internal.v1.EntryHeader sent, int payloadBytes) {
+    return new EntryHeader(
+        index,
+        sent.getTerm(),
+        EntryKind.of(sent.getKind()),
+        sent.getNextOffset(),
+        sent.getMaxTimestampMs(),
+        payloadBytes,
+        sent.getCrc32C());
   }
 
   /** The entry; null if its checksum is wrong for this Raft group, or its kind is unknown. */
   public static @Nullable Entry decode(long raftGroupId, EntryCopy copy) {
-    var sent = copy.getHeader();
     try {
       Entry entry =
           new Entry(
-              new EntryHeader(
-                  copy.getIndex(),
-                  sent.getTerm(),
-                  EntryKind.of(sent.getKind()),
-                  sent.getNextOffset(),
-                  sent.getMaxTimestampMs(),
-                  copy.getPayload().size(),
-                  sent.getCrc32C()),
+              decode(copy.getIndex(), copy.getHeader(), copy.getPayload().size()),
               copy.getPayload().toByteArray());
       return entry.isIntact(raftGroupId) ? entry : null;
     } catch (NewerVersionException | IllegalArgumentException e) {

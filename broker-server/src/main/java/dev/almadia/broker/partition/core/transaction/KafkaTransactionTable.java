@@ -4,12 +4,15 @@ package dev.almadia.broker.partition.core.transaction;
 import com.google.common.collect.TreeMultiset;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.internal.v1.KafkaMarker;
 import dev.almadia.internal.v1.KafkaTransactionTableState;
 import dev.almadia.internal.v1.OpenKafkaTransaction;
 import dev.almadia.internal.v1.RecentMarkersState;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.Invariant;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -29,6 +32,9 @@ public final class KafkaTransactionTable {
 
   private RecentMarkers markers = new RecentMarkers(RecentMarkersState.getDefaultInstance());
   private long lastIndex;
+
+  /** An entry was given up, so a transaction may lack its first batch or its marker. */
+  private boolean hasGaps;
 
   // Written by the shard thread, read by any. A range is added before the first open offset passes
   // it.
@@ -51,6 +57,9 @@ public final class KafkaTransactionTable {
   /** Applies an entry with a transaction's records. */
   public synchronized void add(long index, StoredBatches.Stored batch) {
     long producerId = KafkaBatches.first(batch).producerId();
+    if (hasGaps) {
+      bridgeGap(batch);
+    }
     OpenKafkaTransaction before = open.get(producerId);
     if (before == null) {
       before =
@@ -70,6 +79,43 @@ public final class KafkaTransactionTable {
             .setBytes(before.getBytes() + batch.records().length())
             .build());
     changed(index);
+  }
+
+  /** Applies the stand-in of an entry that was given up. */
+  public void allowGaps() {
+    hasGaps = true;
+  }
+
+  /** Opens a batch's transaction if its first batch is lost, so that an abort still hides it. */
+  private void bridgeGap(StoredBatches.Stored batch) {
+    KafkaBatch first = KafkaBatches.first(batch);
+    ByteSlice text = batch.transaction().id();
+    String id = new String(text.array(), text.offset(), text.length(), StandardCharsets.US_ASCII);
+    abortOther(first.producerId(), id, batch.firstOffset());
+    if (!open.containsKey(first.producerId()) && !batch.transaction().stamp().hasOpened()) {
+      OpenKafkaTransaction found =
+          OpenKafkaTransaction.newBuilder()
+              .setId(id)
+              .setProducerId(first.producerId())
+              .setEpoch(first.producerEpoch())
+              .setFirstOffset(batch.firstOffset())
+              .build();
+      open.put(first.producerId(), found);
+      beginTimesMs.add(beginMsOf(found));
+    }
+  }
+
+  /**
+   * After a gap, aborts the producer's open transaction unless it has this id. Its marker is lost,
+   * and the commit of a later transaction must not show records that may have been aborted.
+   */
+  public synchronized void abortOther(long producerId, String id, long offset) {
+    OpenKafkaTransaction other = hasGaps ? open.get(producerId) : null;
+    if (other != null && !other.getId().equals(id)) {
+      aborted.add(producerId, other.getFirstOffset(), offset);
+      open.remove(producerId);
+      beginTimesMs.remove(beginMsOf(other));
+    }
   }
 
   /** Applies a marker. */
@@ -150,13 +196,14 @@ public final class KafkaTransactionTable {
 
   /** The checkpoint; it has no bytes if the table was never used. */
   public KafkaTransactionTableState state() {
-    return lastIndex == 0
+    return lastIndex == 0 && !hasGaps
         ? KafkaTransactionTableState.getDefaultInstance()
         : aborted
             .state()
             .addAllOpen(open.values())
             .setMarkers(markers.state())
             .setLastIndex(lastIndex)
+            .setHasGaps(hasGaps)
             .build();
   }
 
@@ -167,6 +214,7 @@ public final class KafkaTransactionTable {
   private synchronized void restore(KafkaTransactionTableState state, long endOffset) {
     aborted = new AbortedRanges(state, endOffset);
     markers = new RecentMarkers(state.getMarkers());
+    hasGaps = state.getHasGaps();
     open.clear();
     state.getOpenList().stream()
         .filter(one -> one.getFirstOffset() < endOffset)
