@@ -13,6 +13,7 @@ import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.record.DataLosses;
 import dev.almadia.broker.partition.read.FetchHandler;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.PositionLookup;
@@ -27,9 +28,9 @@ import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.ReadGroupsResponse;
+import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
-import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Failure;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.Header;
@@ -212,17 +213,14 @@ final class LetterStore {
                     .supply(() -> parse(log, request, fetched.response()))
                     .whenComplete(Cleanup.of((parsed, thrown) -> fetched.lease().release())))
         .exceptionallyCompose(
-            thrown ->
-                Async.errorOf(thrown).reason() != ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE
-                    ? CompletableFuture.failedFuture(thrown)
-                    : bounds(log.topic, List.of(log.topic.partitions().get(partition)))
-                        .thenApply(now -> Math.min(to, now.get(0).getLogStartOffset()))
-                        .thenCompose(
-                            start ->
-                                start > from // Retention has moved since the log was opened.
-                                    ? CompletableFuture.completedFuture(
-                                        new Stretch(from, start, List.of(), 0))
-                                    : CompletableFuture.failedFuture(thrown)));
+            thrown -> {
+              // Retention has moved since the log was opened, or letters were given up.
+              DataLoss loss = DataLosses.of(Async.errorOf(thrown), partition, to);
+              return loss == null
+                  ? CompletableFuture.failedFuture(thrown)
+                  : CompletableFuture.completedFuture(
+                      new Stretch(from, loss.getNextOffset(), List.of(), 0));
+            });
   }
 
   private static Stretch parse(Log log, FetchRequest.Builder asked, OpaqueFetchResponse response) {

@@ -5,6 +5,7 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.partition.core.queue.Leasing;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
@@ -14,6 +15,7 @@ import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.LeasedRecord;
@@ -110,13 +112,31 @@ final class QueueReader {
     var range =
         new Scan.Range(
             offset, cursor.indexOf(view.groupId(), offset), endOffset, RECORDS_MAX, bytesMax);
-    Scan.Sink sink = (batch, running) -> parse(batch, running, records);
+    Scan.Sink sink =
+        new Scan.Sink() {
+          @Override
+          public void encode(ReadableBatch batch, Scan running) {
+            parse(batch, running, records);
+          }
+
+          @Override
+          public boolean tellsLoss() {
+            return true;
+          }
+        };
     Scan scan =
         mayBlock ? partition.scan(view, range, sink) : partition.scanCached(view, range, sink);
     if (scan == null) {
       return null;
     }
     cursor.remember(view.groupId(), scan.nextOffset(), scan.nextIndex());
+    if (!scan.losses().isEmpty()) {
+      LostRange loss = scan.losses().get(0);
+      return loss.getFromOffset() > offset
+          ? new Stretch(offset, loss.getFromOffset(), List.of(), 0)
+          : new Stretch(
+              offset, loss.getToOffset(), List.of(Leasing.lostBefore(loss.getToOffset())), 0);
+    }
     return new Stretch(
         offset,
         scan.nextOffset(),

@@ -35,6 +35,7 @@ import dev.almadia.internal.v1.AwaitSchemaLogRequest;
 import dev.almadia.internal.v1.AwaitSchemaLogResponse;
 import dev.almadia.internal.v1.CreateSchemaLogRequest;
 import dev.almadia.internal.v1.CreateSchemaLogResponse;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
 import dev.almadia.internal.v1.ReadSchemaLogRequest;
 import dev.almadia.internal.v1.ReadSchemaLogResponse;
@@ -50,12 +51,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes the partition of {@code .schemas} at its leader. The calls of clients refuse
  * that topic, so brokers have a service of their own for it. Any thread; nothing blocks.
  */
 final class SchemaPartition {
+  private static final Logger LOG = LoggerFactory.getLogger(SchemaPartition.class);
   private static final long PAGE_BYTES = 1 << 20;
 
   /** A forwarded read or append may take this long; a batch has up to 10 MiB. */
@@ -157,6 +161,12 @@ final class SchemaPartition {
       Scan scan = partition.scan(view, range, Scan.UNCHANGED);
       page.addAllBatches(scan.batches()).setNextOffset(scan.nextOffset());
       list = scan.list();
+      for (LostRange loss : scan.losses()) {
+        LOG.warn(
+            "the schema registry lacks the changes at offsets {} to {}, which were given up",
+            loss.getFromOffset(),
+            loss.getToOffset() - 1);
+      }
     }
     // A newer list may have lost rows to successors that the view lacks.
     return page.setTerm(view.term())

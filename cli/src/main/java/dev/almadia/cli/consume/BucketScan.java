@@ -3,6 +3,7 @@ package dev.almadia.cli.consume;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
+import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentIndex;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
@@ -140,7 +141,18 @@ final class BucketScan {
       }
       offset = Math.min(toOffset, segment.getEndOffset());
     }
-    return Stream.concat(saved.gaps().stream().filter(this::wasPassed), damage.stream()).toList();
+    Stream<RestoreGap> givenUp =
+        segments.stream()
+            .flatMap(segment -> LostRanges.from(segment, startOffset).stream())
+            .map(
+                loss ->
+                    SavedPartition.gap(
+                        loss.getFromOffset(),
+                        loss.getToOffset(),
+                        "they were damaged, and an operator gave them up"));
+    return Stream.concat(
+            Stream.concat(saved.gaps().stream(), givenUp).filter(this::wasPassed), damage.stream())
+        .toList();
   }
 
   private boolean wasPassed(RestoreGap gap) {

@@ -247,7 +247,10 @@ final class LocalKafkaFetch {
     Partition partition = reads.partitions().get(view.groupId());
     SegmentList list = partition.segments().list();
     // A read that found damage has left the damaged bytes in the page cache.
-    boolean maySendFiles = memory.takesFiles() && broker.raft().problem(view.groupId()) == null;
+    boolean maySendFiles =
+        memory.takesFiles()
+            && broker.raft().problem(view.groupId()) == null
+            && broker.raft().damage(view.groupId()).isEmpty();
     CheckedPieces.Run run = maySendFiles ? checked.find(logOf(view, list), range) : null;
     if (run != null) {
       count(known, run.records(), run.bytes());
@@ -271,7 +274,7 @@ final class LocalKafkaFetch {
       return null;
     }
     if (scan.batches().isEmpty() && scan.nextOffset() >= range.endOffset()) {
-      // A restored partition can end in a gap, and a consumer moves on only by batches.
+      // A restore or a loss can leave a gap at the end, and a consumer moves on only by batches.
       scan.add(
           ByteSlices.share(KafkaBatches.bytesOf(KafkaBatchWriter.empty(scan.nextOffset() - 1))), 0);
     }

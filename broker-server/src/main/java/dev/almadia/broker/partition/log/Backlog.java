@@ -5,6 +5,7 @@ import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.GroupView;
+import dev.almadia.raft.store.StoreException;
 
 /**
  * The records of a partition from an offset on.
@@ -24,12 +25,21 @@ public record Backlog(long bytes, long appendTimeMs) {
   }
 
   /** The batch of the log that holds this offset. Blocks. */
-  static LoggedBatch batchAt(GroupView view, long offset, LogReader reader) {
-    Entry first = reader.entries(view, reader.indexOf(view, offset), 1).get(0);
-    while (first.kind() != EntryKind.DATA || first.nextOffset() <= offset) {
-      // The search stops short of an entry that is not on this disk yet.
-      first = reader.entries(view, first.index() + 1, 1).get(0);
+  static LoggedBatch batchAt(GroupView view, long offset, LogReader reader, LogTrims trims) {
+    try {
+      Entry first = reader.entries(view, reader.indexOf(view, offset), 1).get(0);
+      while (!EntryBatches.hasOffsetsFrom(first, offset)) {
+        // The search stops short of an entry that is not on this disk yet.
+        first = reader.entries(view, first.index() + 1, 1).get(0);
+      }
+      if (first.kind() == EntryKind.DATA) {
+        return LoggedBatch.of(first.index(), first.payload());
+      }
+    } catch (StoreException e) {
+      if (!UnreadableEntries.isDamage(e)) {
+        throw e;
+      }
     }
-    return LoggedBatch.of(first.index(), first.payload());
+    return trims.loggedAt(offset);
   }
 }

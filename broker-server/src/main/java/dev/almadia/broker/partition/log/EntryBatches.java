@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.codec.CodecException;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.StagedRange;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
@@ -39,6 +41,9 @@ final class EntryBatches {
     /** Takes a batch, and says whether it wants the next one. */
     boolean take(ReadableBatch batch);
 
+    /** Takes offsets that were given up, and says whether it wants what follows. */
+    boolean lose(LostRange loss);
+
     /** Released batches whose records are all before this time are left out, unread. */
     default long fromTimeMs() {
       return Long.MIN_VALUE;
@@ -53,6 +58,12 @@ final class EntryBatches {
     this.source = source;
   }
 
+  /** Whether an entry has records at or after an offset, or had them before it was given up. */
+  static boolean hasOffsetsFrom(Entry entry, long offset) {
+    return (entry.kind() == EntryKind.DATA || entry.kind() == EntryKind.LOST)
+        && entry.nextOffset() > offset;
+  }
+
   /** Keeps a staged entry for a release that may follow. */
   void passed(Entry entry) {
     if (stagedBytes > PASSED_BYTES_MAX) {
@@ -63,8 +74,17 @@ final class EntryBatches {
     stagedBytes += entry.costBytes();
   }
 
-  /** Gives a data entry's batches to a receiver, from the one that holds an offset on. */
+  /**
+   * Gives a data entry's batches to a receiver, from the one that holds an offset on. An entry that
+   * was given up does not know its first offset, so the offset must lie in it.
+   */
   void read(Entry entry, long fromOffset, Receiver receiver) {
+    if (entry.kind() == EntryKind.LOST) {
+      boolean unused =
+          receiver.lose(
+              LostRanges.of(fromOffset, entry.nextOffset(), entry.header().maxTimestampMs()));
+      return;
+    }
     ByteSlice payload = ByteSlice.of(entry.payloadView());
     StoredBatches.Stored stored = StoredBatches.read(payload);
     if (!stored.transaction().isRelease()) {
@@ -86,7 +106,13 @@ final class EntryBatches {
               range.getSomeWithoutTimestamp() ? stored.appendTimeMs() : 0);
       if (offset + range.getRecordCount() > fromOffset && latestMs >= receiver.fromTimeMs()) {
         Entry holder = holderOf(ranges.subList(i, ranges.size()), receiver.bytesToRead());
-        if (holder == null || !receiver.take(batchOf(holder, range, stored, offset))) {
+        boolean goesOn =
+            holder != null
+                && (holder.kind() == EntryKind.LOST
+                    ? receiver.lose(
+                        LostRanges.of(offset, offset + range.getRecordCount(), latestMs))
+                    : receiver.take(batchOf(holder, range, stored, offset)));
+        if (!goesOn) {
           return;
         }
       }

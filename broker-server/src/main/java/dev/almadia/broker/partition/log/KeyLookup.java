@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.partition.core.record.BatchRecords;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
+import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.KeyDigest;
 import dev.almadia.broker.partition.core.segment.KeyTable;
@@ -13,10 +14,13 @@ import dev.almadia.broker.partition.core.segment.SegmentReader;
 import dev.almadia.broker.partition.core.transaction.KafkaTransactionTable;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.codec.CodecException;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +52,12 @@ final class KeyLookup {
 
     /** The first skipped offset of each transaction that was open, by its producer. */
     final Map<Long, Long> skipped = new TreeMap<>();
+
+    /** The last offsets that were left out because they could not be read. */
+    LostRange unread = LostRange.getDefaultInstance();
+
+    /** The offsets that were given up. */
+    final Set<LostRange> losses = new LinkedHashSet<>();
 
     final long fromOffset;
     long nextOffset;
@@ -93,7 +103,7 @@ final class KeyLookup {
       if (!segment.hasKeys() && !partition.segments().isLost(segment)) {
         throw unindexed(segment.getFirstOffset(), segment.getEndOffset());
       }
-      place = partition.segments().read(segment, file -> placeIn(file, key));
+      place = partition.segments().placeOf(segment, file -> placeIn(file, key));
     }
     long offset = KeyTable.offsetOf(place);
     GroupView view = view();
@@ -102,6 +112,9 @@ final class KeyLookup {
     }
     Scan scan =
         reader.scan(view, list, new Scan.Range(offset, 0, offset + 1, 1, 1), Scan.UNCHANGED);
+    if (!scan.losses().isEmpty()) {
+      forget(); // The record was given up after its key was read.
+    }
     if (scan.batches().isEmpty()) {
       throw new StoreException(
           StoreException.Reason.NOT_FOUND, "offset " + offset + " is not in the view yet");
@@ -153,6 +166,13 @@ final class KeyLookup {
           : unindexed(keys.nextOffset, end);
     }
     long place = keys.table.placeOf(key);
+    if (Math.max(unrolled, KeyTable.offsetOf(place)) < keys.unread.getToOffset()) {
+      // The damaged batch may have a newer value. This read fails until the damage has ended.
+      long offset = Math.max(unrolled, keys.unread.getFromOffset());
+      Scan unused = reader.scan(view, list, new Scan.Range(offset, 0, 1), Scan.UNCHANGED);
+      forget();
+      throw unindexed(offset, end);
+    }
     return KeyTable.offsetOf(place) < unrolled ? KeyTable.ABSENT : place;
   }
 
@@ -196,12 +216,20 @@ final class KeyLookup {
 
   private void extend(LogKeys keys, GroupView view, SegmentList list, long end) {
     for (long bytes = 0; keys.nextOffset < end && bytes < READ_BYTES_MAX && !isLarge(keys); ) {
-      Scan page =
-          reader.scan(
-              view,
-              list,
-              new Scan.Range(keys.nextOffset, keys.nextIndex, PAGE_BYTES).until(end),
-              Scan.COMMITTED);
+      Scan page;
+      try {
+        page =
+            reader.scan(
+                view,
+                list,
+                new Scan.Range(keys.nextOffset, keys.nextIndex, PAGE_BYTES).until(end),
+                Scan.COMMITTED);
+      } catch (BrokerException e) {
+        skipDamage(keys, e);
+        bytes += PAGE_BYTES;
+        continue;
+      }
+      keys.losses.addAll(page.losses());
       for (ByteString stored : page.batches()) {
         StoredBatches.Stored batch = StoredBatches.read(ByteSlices.of(stored));
         if (isCommitted(keys, batch)) {
@@ -218,6 +246,19 @@ final class KeyLookup {
       keys.nextOffset = page.nextOffset();
       keys.nextIndex = page.nextIndex();
     }
+  }
+
+  /** Keys that were written after a damaged batch can still be answered. */
+  private static void skipDamage(LogKeys keys, BrokerException failure) {
+    long endOffset = ReadErrors.endOf(failure);
+    if (endOffset <= keys.nextOffset) {
+      throw failure;
+    }
+    if (endOffset > keys.unread.getToOffset()) {
+      keys.unread = LostRanges.of(keys.nextOffset, endOffset, 0);
+    }
+    keys.nextOffset = endOffset;
+    keys.nextIndex = 0;
   }
 
   private GroupView view() {

@@ -31,12 +31,15 @@ final class LogReader {
   private final long raftGroupId;
   private final PartitionMachine machine;
   private final PartitionSegments segments;
+  private final UnreadableEntries unreadable;
 
   LogReader(
       LocalPartitions shared,
       long raftGroupId,
       PartitionMachine machine,
-      PartitionSegments segments) {
+      PartitionSegments segments,
+      UnreadableEntries unreadable) {
+    this.unreadable = unreadable;
     this.segments = segments;
     this.broker = shared.broker;
     this.store = shared.parts.store();
@@ -76,10 +79,33 @@ final class LogReader {
     if (!scan.isFull() && scan.batches().isEmpty() && scan.nextOffset() < view.highWatermark()) {
       boolean isKnown = range.index() >= view.firstIndex() && range.offset() >= listedEnd;
       scan.skipTo(isKnown ? range.index() : indexOf(view, scan.nextOffset()));
-      scanLog(view, scan, sink);
+      scanAroundDamage(view, scan, sink);
     }
     checkStart(scan);
     return scan;
+  }
+
+  /** Damage fails a scan only if its very next record is affected. */
+  private void scanAroundDamage(GroupView view, Scan scan, Scan.Sink sink) {
+    while (true) {
+      try {
+        scanLog(view, scan, sink);
+        return;
+      } catch (StoreException e) {
+        if (!UnreadableEntries.isDamage(e)) {
+          throw e;
+        }
+        if (scan.nextOffset() > scan.range().offset()) {
+          scan.stop();
+          return;
+        }
+        long index = indexOf(view, scan.nextOffset());
+        if (index <= scan.nextIndex()) {
+          throw unreadable.errorOf(e, view, scan.nextOffset(), index);
+        }
+        scan.skipTo(index);
+      }
+    }
   }
 
   private void scanLog(GroupView view, Scan scan, Scan.Sink sink) {
@@ -173,6 +199,11 @@ final class LogReader {
     }
 
     @Override
+    public long offsetBefore(long index) {
+      return unreadable.offsetBefore(view, index);
+    }
+
+    @Override
     public EntryBatches batches() {
       return storedBatches();
     }
@@ -237,10 +268,7 @@ final class LogReader {
     long high = view.commitIndex();
     while (low <= high) {
       long middle = low + (high - low) / 2;
-      EntryHeader header =
-          middle <= view.durableIndex()
-              ? header(middle)
-              : entries(middle, middle, 1).get(0).header();
+      EntryHeader header = committedHeader(view, middle);
       if (header.term() <= term) {
         endOffset = Math.max(endOffset, header.nextOffset());
         low = middle + 1;
@@ -290,12 +318,17 @@ final class LogReader {
     return reporting(() -> store.read(raftGroupId, index, lastIndex, bytesMax, lease));
   }
 
+  /** The header of a committed entry, even if its payload is damaged. Read pool only. */
+  EntryHeader committedHeader(GroupView view, long index) {
+    return index <= view.durableIndex() ? header(index) : entries(index, index, 1).get(0).header();
+  }
+
   /** The header of an entry that is durable here. Read pool only. */
   EntryHeader header(long index) {
     return reporting(() -> store.header(raftGroupId, index));
   }
 
-  /** Reports a failed read, so that the damaged replica gets replaced. */
+  /** Reports a failed read, so that the entry gets repaired. */
   private <T> T reporting(Supplier<T> read) {
     try {
       return read.get();

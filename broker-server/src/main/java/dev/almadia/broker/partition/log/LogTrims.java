@@ -79,6 +79,7 @@ public final class LogTrims {
   private final long raftGroupId;
   private final PartitionMachine machine;
   private final PartitionSegments segments;
+  private final UnreadableEntries unreadable;
 
   // Written on the read pool, read by any thread. It is stale once the log's start has moved.
   private volatile @Nullable First cached;
@@ -93,7 +94,9 @@ public final class LogTrims {
       LocalPartitions shared,
       long raftGroupId,
       PartitionMachine machine,
-      PartitionSegments segments) {
+      PartitionSegments segments,
+      UnreadableEntries unreadable) {
+    this.unreadable = unreadable;
     this.segments = segments;
     this.shared = shared;
     this.broker = shared.broker;
@@ -222,12 +225,11 @@ public final class LogTrims {
   private LoggedBatch batchAt(SegmentList list, long offset, Predicate<Segment> mayLoad) {
     return offset < list.endOffset()
         ? segments.batchAt(list, offset, mayLoad)
-        : unrolledPart(list, entryAt(offset));
+        : unrolledPart(list, loggedAt(offset));
   }
 
   /** A segment may end inside a release. */
-  private static LoggedBatch unrolledPart(SegmentList list, Entry entry) {
-    LoggedBatch whole = LoggedBatch.of(entry.index(), entry.payload());
+  private static LoggedBatch unrolledPart(SegmentList list, LoggedBatch whole) {
     return whole.firstOffset() >= list.endOffset()
         ? whole
         : new LoggedBatch(
@@ -241,24 +243,76 @@ public final class LogTrims {
 
   /** The bytes of all batches before an offset of the log; estimated inside a release. Blocks. */
   public long bytesBefore(long offset) {
-    Entry entry = entryAt(offset - 1);
-    LoggedBatch batch = LoggedBatch.of(entry.index(), entry.payload());
+    LoggedBatch batch = loggedAt(offset - 1);
     double after =
         (double) (batch.nextOffset() - offset) / (batch.nextOffset() - batch.firstOffset());
     return batch.endBytes() - (long) (after * (batch.endBytes() - batch.startBytes()));
   }
 
-  private Entry entryAt(long offset) {
+  /** The batch of the log that has an offset. Blocks. */
+  public LoggedBatch loggedAt(long offset) {
+    return logged(entryAt(offset), offset);
+  }
+
+  private LoggedBatch logged(@Nullable Entry entry, long offset) {
+    return entry == null ? lostAt(offset) : LoggedBatch.of(entry.index(), entry.payload());
+  }
+
+  /**
+   * A lost batch takes its time and position from a later one, so no limit removes it or earlier
+   * records too soon. The steps double, because many batches may be lost in a row.
+   */
+  private LoggedBatch lostAt(long offset) {
+    GroupView view = broker.raft().view(raftGroupId);
+    long index = store.indexOfOffset(raftGroupId, offset);
+    if (view == null || index == 0 || offset < view.logStartOffset()) {
+      throw notFound(offset);
+    }
+    long nextOffset = store.header(raftGroupId, index).nextOffset();
+    long endOffset = log(view).endOffset();
+    Entry entry = null;
+    for (long ahead = 0; entry == null && nextOffset + ahead < endOffset; ahead = 2 * ahead + 1) {
+      entry = entryAt(nextOffset + ahead);
+    }
+    LoggedBatch later = entry == null ? null : LoggedBatch.of(entry.index(), entry.payload());
+    long bytes = later == null ? machine.loggedBytes() : later.startBytes();
+    return new LoggedBatch(
+        index,
+        Math.min(offset, unreadable.offsetBefore(view, index)),
+        nextOffset,
+        later == null ? broker.wallMillis() : later.appendTimeMs(),
+        bytes,
+        bytes);
+  }
+
+  /** Null if the entry was given up, or its last copy is damaged. Neither may stop retention. */
+  private @Nullable Entry entryAt(long offset) {
     long index = store.indexOfOffset(raftGroupId, offset);
     if (index != 0) {
-      Entry entry = store.read(raftGroupId, index, index, 1).get(0);
+      Entry entry;
+      try {
+        entry = store.read(raftGroupId, index, index, 1).get(0);
+      } catch (StoreException e) {
+        if (!unreadable.isLastCopy(e)) {
+          throw e;
+        }
+        broker.raft().report(raftGroupId, e);
+        return null;
+      }
+      if (entry.kind() == EntryKind.LOST) {
+        return null;
+      }
       // If the log was trimmed since the view, it may begin with an entry without records.
       if (entry.kind() == EntryKind.DATA
           && StoredBatches.read(entry.payload()).fromOffset() <= offset) {
         return entry;
       }
     }
-    throw new StoreException(
+    throw notFound(offset);
+  }
+
+  private StoreException notFound(long offset) {
+    return new StoreException(
         StoreException.Reason.NOT_FOUND, "Raft group " + raftGroupId + " has no offset " + offset);
   }
 
@@ -298,8 +352,9 @@ public final class LogTrims {
     PartitionLog log = of(view, list, AppendTimeBounds.ITSELF, any -> false);
     long offset = unrolledOffset(view, list);
     boolean isListed = offset > view.logStartOffset();
-    Entry entry = isListed && offset >= log.endOffset() ? null : entryAt(offset);
-    LoggedBatch unrolled = entry == null ? null : unrolledPart(list, entry);
+    boolean isAllListed = isListed && offset >= log.endOffset();
+    Entry entry = isAllListed ? null : entryAt(offset);
+    LoggedBatch unrolled = isAllListed ? null : unrolledPart(list, logged(entry, offset));
     LoggedBatch found =
         isListed || unrolled == null
             ? segments.batchAt(list, view.logStartOffset(), any -> false)

@@ -64,6 +64,7 @@ public final class Partition {
   private final BrokerContext broker;
   private final long raftGroupId;
   private final LogReader reader;
+  private final UnreadableEntries unreadable;
   private final LogTrims trims;
   private final PartitionSegments segments;
   private final KeyLookup keys;
@@ -75,8 +76,9 @@ public final class Partition {
     this.raftGroupId = raftGroupId;
     this.machine = machine;
     this.segments = new PartitionSegments(shared, raftGroupId, machine.segments());
-    this.reader = new LogReader(shared, raftGroupId, machine, segments);
-    this.trims = new LogTrims(shared, raftGroupId, machine, segments);
+    this.unreadable = new UnreadableEntries(shared, raftGroupId);
+    this.reader = new LogReader(shared, raftGroupId, machine, segments, unreadable);
+    this.trims = new LogTrims(shared, raftGroupId, machine, segments, unreadable);
     this.queues = new PartitionQueues(shared, raftGroupId, machine.queues());
     this.keys = new KeyLookup(this, reader, shared.segments());
   }
@@ -203,10 +205,15 @@ public final class Partition {
         .applyToEither(Async.pause(broker, REFINE_MS).thenApply(over -> estimate), best -> best);
   }
 
-  /** The client's error for a failed read of the store. */
+  /** The client's error for a failed read of the store. Blocks if an entry is damaged. */
   public BrokerError errorOf(StoreException failure) {
     // The damage was logged when it was reported; retrying readers would flood the log.
     LOG.debug("Raft group {} cannot be read", raftGroupId, failure);
+    GroupView view = view();
+    if (view != null && UnreadableEntries.isDamage(failure)) {
+      long index = failure.index();
+      return unreadable.errorOf(failure, view, unreadable.offsetBefore(view, index), index).error();
+    }
     MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
     return known == null
         ? LeaderReads.noLeader(broker, raftGroupId)
@@ -257,9 +264,7 @@ public final class Partition {
     // The log's headers do not know the records of a restore.
     return segments.list().segments().stream()
         .mapToLong(Segment::getHighestTimestampMs)
-        .reduce(
-            reader.entries(view, view.commitIndex(), 1).get(0).header().maxTimestampMs(),
-            Math::max);
+        .reduce(reader.committedHeader(view, view.commitIndex()).maxTimestampMs(), Math::max);
   }
 
   /** The first offset of a term above this one; the high watermark if there is none. Blocks. */
@@ -312,7 +317,7 @@ public final class Partition {
         list ->
             Backlog.of(
                 offset >= list.endOffset()
-                    ? Backlog.batchAt(view, offset, reader)
+                    ? Backlog.batchAt(view, offset, reader, trims)
                     : segments.batchAt(list, offset, segment -> mayLoad),
                 offset,
                 loggedBytes()));
@@ -326,6 +331,10 @@ public final class Partition {
   /** The bytes of all batches that were applied since the partition's beginning. */
   public long loggedBytes() {
     return machine.loggedBytes();
+  }
+
+  public UnreadableEntries unreadable() {
+    return unreadable;
   }
 
   public PartitionQueues queues() {

@@ -2,30 +2,32 @@
 package dev.almadia.broker.partition.log;
 
 import com.google.common.collect.Lists;
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.segment.KeyTable;
 import dev.almadia.broker.partition.core.segment.SegmentIndex;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
+import dev.almadia.broker.partition.core.segment.SegmentSalvage;
 import dev.almadia.broker.partition.core.segment.SegmentTable;
 import dev.almadia.broker.partition.core.segment.Stamp;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.SegmentFiles;
 import dev.almadia.v1.DamagedRange;
-import dev.almadia.v1.ErrorReason;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +43,7 @@ import org.slf4j.LoggerFactory;
 public final class PartitionSegments {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionSegments.class);
   private static final long READ_BYTES_MAX = 4 << 20;
+  private static final int REPORTED_RANGES_MAX = 100;
 
   private record IndexName(long raftGroupId, String name) {}
 
@@ -64,6 +67,7 @@ public final class PartitionSegments {
   private final LocalSegments local;
   private final long raftGroupId;
   private final SegmentTable table;
+  private final ReadErrors errors;
 
   // Written by the thread of the segments while this replica leads.
   private volatile SegmentReport progress = SegmentReport.getDefaultInstance();
@@ -75,6 +79,7 @@ public final class PartitionSegments {
     this.local = shared.segments();
     this.raftGroupId = raftGroupId;
     this.table = table;
+    this.errors = new ReadErrors(broker, raftGroupId);
     this.lostObjects =
         new LostObjects(raftGroupId, () -> local.lostObjects.increment(), table::list);
   }
@@ -95,7 +100,7 @@ public final class PartitionSegments {
 
   /** The files that may be deleted. Each is named once, until something changes. */
   public List<String> garbage() {
-    return shelf().garbage(table);
+    return shelf().garbage(table, lostObjects::segments);
   }
 
   /** Runs a read with one list, and again if a roll or a rewrite got in its way. */
@@ -136,13 +141,16 @@ public final class PartitionSegments {
     }
   }
 
+  /** How a segment is read. An error names the first damage from the offset on. */
+  private record Access(Lease lease, boolean isInOrder, long offset) {}
+
   public <T> T read(Segment segment, Function<SegmentReader, T> step) {
-    return read(segment, Lease.NONE, false, step);
+    return read(segment, new Access(Lease.NONE, false, 0), step);
   }
 
   /** As {@link #read}, for a reader that will go on where this step ends. */
   public <T> T readInOrder(Segment segment, Function<SegmentReader, T> step) {
-    return read(segment, Lease.NONE, true, step);
+    return read(segment, new Access(Lease.NONE, true, 0), step);
   }
 
   private SegmentReader readerOf(Segment segment, SegmentReader.Source file) {
@@ -155,12 +163,11 @@ public final class PartitionSegments {
     return new SegmentReader(segment, cached.index(), file);
   }
 
-  private <T> T readObject(
-      Segment segment, Lease lease, boolean isInOrder, Function<SegmentReader, T> step) {
-    ObjectSource source = new ObjectSource(local, raftGroupId, segment, lease);
+  private <T> T readObject(Segment segment, Access access, Function<SegmentReader, T> step) {
+    ObjectSource source = new ObjectSource(local, raftGroupId, segment, access.lease);
     try {
       T result = step.apply(readerOf(segment, source));
-      if (isInOrder) {
+      if (access.isInOrder) {
         SegmentList list = list();
         source.readAhead(
             list.segments().subList(list.numberOf(segment.getEndOffset()), list.segments().size()));
@@ -181,11 +188,7 @@ public final class PartitionSegments {
               : "the object " + key + " is damaged: " + e.getMessage();
       local.ranges.fail(source.object(), e);
       lostObjects.add(segment, problem);
-      throw error(
-          ErrorReason.ERROR_REASON_DATA_CORRUPTION,
-          segment.getFirstOffset(),
-          segment.getEndOffset(),
-          "cannot be read from the object store: " + problem);
+      throw corrupt(segment, access, "cannot be read from the object store: " + problem);
     }
   }
 
@@ -198,16 +201,13 @@ public final class PartitionSegments {
     return !table.garbage(List.of(name)).isEmpty();
   }
 
-  private <T> T read(
-      Segment segment, Lease lease, boolean isInOrder, Function<SegmentReader, T> step) {
+  private <T> T read(Segment segment, Access access, Function<SegmentReader, T> step) {
     Segment listed = list().current(segment);
-    if (shelf().isOnlyUploaded(listed)) {
-      return readObject(listed, lease, isInOrder, step);
+    if (listed.getUploaded() && !shelf().has(listed.getName())) {
+      return readObject(listed, access, step);
     }
     try {
-      return step.apply(
-          readerOf(
-              segment, new File(local.files(), shelf(), raftGroupId, segment.getName(), lease)));
+      return step.apply(readerOf(segment, fileOf(segment, access.lease)));
     } catch (StoreException e) {
       if (e.reason() == StoreException.Reason.EXHAUSTED
           || e.reason() == StoreException.Reason.NEWER_VERSION) {
@@ -219,15 +219,14 @@ public final class PartitionSegments {
       }
       markDamaged(segment.getName(), String.valueOf(e.getMessage()));
       if (list().current(segment).getUploaded()) {
-        return readObject(list().current(segment), lease, isInOrder, step);
+        return readObject(list().current(segment), access, step);
       }
       shelf().want(segment);
       throw shelf().isLost(segment)
-          ? error(
-              ErrorReason.ERROR_REASON_DATA_CORRUPTION,
-              segment.getFirstOffset(),
-              segment.getEndOffset(),
-              "are in a segment that no replica has intact")
+          ? corrupt(
+              segment,
+              access,
+              "are in a segment that no replica has intact (" + shelf().causeOf(segment) + ")")
           : pending(
               segment.getFirstOffset(),
               segment.getEndOffset(),
@@ -236,7 +235,7 @@ public final class PartitionSegments {
   }
 
   public void markDamaged(String name, String why) {
-    if (!broker.isStopping() && shelf().markDamaged(name)) {
+    if (!broker.isStopping() && shelf().markDamaged(name, why)) {
       local.damaged.increment();
       LOG.error(
           "segment {} of Raft group {} is damaged, and is copied again: {}",
@@ -247,39 +246,80 @@ public final class PartitionSegments {
   }
 
   BrokerException pending(long fromOffset, long toOffset, String what) {
-    return error(ErrorReason.ERROR_REASON_SEGMENT_PENDING, fromOffset, toOffset, what);
+    return errors.pending(fromOffset, toOffset, what);
   }
 
-  private BrokerException error(ErrorReason reason, long fromOffset, long toOffset, String what) {
-    MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
-    if (known == null) {
-      return new BrokerException(LeaderReads.noLeader(broker, raftGroupId));
+  private BrokerException corrupt(Segment segment, Access access, String what) {
+    LostRange range =
+        shelf().unreadable(segment).stream()
+            .filter(one -> one.getToOffset() > access.offset)
+            .findFirst()
+            .orElse(LostRanges.of(segment.getFirstOffset(), segment.getEndOffset(), 0));
+    return errors.corrupt(range.getFromOffset(), range.getToOffset(), what);
+  }
+
+  private File fileOf(Segment segment, Lease lease) {
+    return new File(local.files(), shelf(), raftGroupId, segment.getName(), lease);
+  }
+
+  /**
+   * Reads a damaged segment's stand-in if that can answer, and else the segment itself. Jobs never
+   * do this, because they would drop what the stand-in lacks.
+   *
+   * @param certain keeps that of a result which the unreadable offsets cannot change
+   */
+  private <T> T readAround(
+      Segment segment,
+      Access access,
+      Function<SegmentReader, T> step,
+      BiFunction<T, List<LostRange>, Optional<T>> certain) {
+    SegmentSalvage.Result standIn = shelf().standIn(segment);
+    Optional<T> found = Optional.empty();
+    if (standIn != null) {
+      Segment file = standIn.segment().toBuilder().setEndOffset(segment.getEndOffset()).build();
+      try {
+        found =
+            certain.apply(
+                step.apply(readerOf(file, fileOf(file, Lease.NONE))),
+                LostRanges.within(standIn.unreadable(), access.offset, segment.getEndOffset()));
+      } catch (StoreException e) {
+        LOG.debug("the stand-in of segment {} is made again", segment.getName(), e);
+        shelf().dropStandIn(segment);
+      }
     }
-    String topic = known.topic().name();
-    int partition = known.partition().partition();
-    return new BrokerException(
-        BrokerError.of(
-            reason,
-            "Offsets "
-                + fromOffset
-                + " to "
-                + (toOffset - 1)
-                + " of partition "
-                + partition
-                + " of topic '"
-                + topic
-                + "' "
-                + what,
-            "topic",
-            topic,
-            "partition",
-            partition,
-            "broker_id",
-            broker.brokerId(),
-            "from_offset",
-            fromOffset,
-            "to_offset",
-            toOffset));
+    return found.orElseGet(() -> read(segment, access, step));
+  }
+
+  /** As {@link SegmentReader#read}. The batches end before any damage. */
+  private List<SegmentReader.Batch> batches(
+      Segment segment, long offset, long bytesMax, Lease lease) {
+    return readAround(
+        segment,
+        new Access(lease, lease != Lease.NONE, offset),
+        reader -> reader.readIntact(offset, bytesMax, why -> markDamaged(segment.getName(), why)),
+        (all, unreadable) ->
+            unreadable.isEmpty()
+                ? Optional.of(all)
+                : Optional.of(
+                        all.stream()
+                            .filter(
+                                batch -> batch.nextOffset() <= unreadable.get(0).getFromOffset())
+                            .toList())
+                    .filter(before -> !before.isEmpty()));
+  }
+
+  /** Looks a key's place up. */
+  long placeOf(Segment segment, Function<SegmentReader, Long> lookUp) {
+    return readAround(
+        segment,
+        new Access(Lease.NONE, false, 0),
+        lookUp,
+        (place, unreadable) ->
+            Optional.of(place)
+                .filter(
+                    any ->
+                        unreadable.stream()
+                            .allMatch(range -> range.getToOffset() <= KeyTable.offsetOf(place))));
   }
 
   /** Gives a scan the batches of its list, up to an offset. */
@@ -292,14 +332,9 @@ public final class PartitionSegments {
               shelf().isOnlyUploaded(segment) ? local.ranges.windowBytes() : Long.MAX_VALUE);
       List<SegmentReader.Batch> batches;
       try {
-        batches =
-            read(
-                segment,
-                scan.lease(),
-                scan.lease() != Lease.NONE,
-                reader -> reader.read(scan.nextOffset(), bytesMax));
+        batches = batches(segment, scan.nextOffset(), bytesMax, scan.lease());
       } catch (BrokerException e) {
-        if (scan.scannedBytes() == 0) {
+        if (scan.scannedBytes() == 0 && scan.losses().isEmpty()) {
           throw e;
         }
         // The reader gets what is there, and the error with its next read.
@@ -307,9 +342,14 @@ public final class PartitionSegments {
         return;
       }
       if (batches.isEmpty()) {
-        scan.skipGap(Math.min(endOffset, segment.getEndOffset()));
+        long gapEnd = Math.min(endOffset, segment.getEndOffset());
+        loseBefore(gapEnd, segment, scan);
+        if (!scan.isFull()) {
+          scan.skipGap(gapEnd);
+        }
       }
       for (SegmentReader.Batch batch : batches) {
+        loseBefore(Math.min(endOffset, batch.nextOffset()), segment, scan);
         if (batch.nextOffset() > endOffset && !scan.isFull()) {
           scan.skipGap(endOffset);
           return;
@@ -325,6 +365,12 @@ public final class PartitionSegments {
     }
   }
 
+  private static void loseBefore(long offset, Segment segment, Scan scan) {
+    if (segment.getLostCount() > 0) {
+      LostRanges.within(segment.getLostList(), scan.nextOffset(), offset).forEach(scan::lose);
+    }
+  }
+
   private Segment segmentAt(SegmentList list, long offset) {
     Segment segment = list.segments().get(list.numberOf(offset));
     if (segment.getFirstOffset() > offset) {
@@ -335,14 +381,24 @@ public final class PartitionSegments {
     return segment;
   }
 
-  /** The first listed record from an offset on that has this time or a later one; -1 if none. */
+  /**
+   * The first listed record from an offset on that has this time or a later one, or an earlier loss
+   * that may have had it; -1 if there is neither.
+   */
   long offsetOfTime(SegmentList list, long timeMs, long fromOffset) {
     for (Segment segment : list.segments()) {
-      if (segment.getHighestTimestampMs() >= timeMs && segment.getEndOffset() > fromOffset) {
-        long offset = read(segment, reader -> reader.offsetOfTime(timeMs, fromOffset));
-        if (offset >= 0) {
-          return offset;
-        }
+      long offset =
+          segment.getHighestTimestampMs() >= timeMs && segment.getEndOffset() > fromOffset
+              ? readAround(
+                  segment,
+                  new Access(Lease.NONE, false, fromOffset),
+                  reader -> reader.offsetOfTime(timeMs, fromOffset),
+                  (found, unreadable) ->
+                      Optional.of(LostRanges.offsetOfTime(unreadable, timeMs, found)))
+              : -1;
+      offset = LostRanges.offsetOfTime(LostRanges.from(segment, fromOffset), timeMs, offset);
+      if (offset >= 0) {
+        return offset;
       }
     }
     return -1;
@@ -423,7 +479,7 @@ public final class PartitionSegments {
   private StoredBatches.@Nullable Stored batchFrom(SegmentList list, long offset) {
     for (Segment segment : list.segments().subList(list.numberOf(offset), list.segments().size())) {
       List<SegmentReader.Batch> batches =
-          segment.getRecords() == 0 ? List.of() : read(segment, reader -> reader.read(offset, 1));
+          segment.getRecords() == 0 ? List.of() : batches(segment, offset, 1, Lease.NONE);
       if (!batches.isEmpty()) {
         return StoredBatches.read(batches.get(0).bytes());
       }
@@ -453,7 +509,18 @@ public final class PartitionSegments {
 
   /** The offsets that this replica cannot read from its files, ascending. It does not block. */
   public List<DamagedRange> damage() {
-    return List.of();
+    if (list().isEmpty()) {
+      return List.of();
+    }
+    SegmentShelf shelf = shelf();
+    return shelf.missing(list()).stream()
+        .filter(segment -> shelf.has(segment.getName()) || shelf.isLost(segment))
+        .flatMap(
+            segment ->
+                shelf.unreadable(segment).stream()
+                    .map(range -> LostRanges.asDamage(range, shelf.causeOf(segment))))
+        .limit(REPORTED_RANGES_MAX)
+        .toList();
   }
 
   public SegmentReport report() {

@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.log;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
+import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentList;
@@ -12,6 +13,7 @@ import dev.almadia.broker.partition.core.transaction.AbortedRanges;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.codec.kafka.KafkaBatch;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.MirrorStamp;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
@@ -71,6 +73,14 @@ public final class Scan {
     default boolean filters() {
       return false;
     }
+
+    /**
+     * Whether its reader is told of records that were given up. A scan then has either batches or
+     * one loss. Other scans pass losses like gaps.
+     */
+    default boolean tellsLoss() {
+      return false;
+    }
   }
 
   private final Range range;
@@ -80,6 +90,7 @@ public final class Scan {
   private final AbortedRanges aborted;
   private final Lease lease;
   private final List<ByteString> batches = new ArrayList<>();
+  private final List<LostRange> losses = new ArrayList<>();
   private long nextOffset;
   private long nextIndex;
   private long bytes;
@@ -148,6 +159,11 @@ public final class Scan {
 
   public List<ByteString> batches() {
     return batches;
+  }
+
+  /** The offsets that were given up among those that it has passed, ascending. */
+  public List<LostRange> losses() {
+    return losses;
   }
 
   /** The memory of the batches. */
@@ -257,6 +273,30 @@ public final class Scan {
     advance(Math.min(offset, range.endOffset()), 0);
   }
 
+  /** Meets offsets that were given up. No record lies between the next offset and them. */
+  void lose(LostRange loss) {
+    long fromOffset = Math.max(nextOffset, loss.getFromOffset());
+    long toOffset = Math.min(range.endOffset(), loss.getToOffset());
+    if (isFull || fromOffset >= toOffset) {
+      return;
+    }
+    boolean isApart = !losses.isEmpty() && losses.get(0).getToOffset() < fromOffset;
+    if (sink.tellsLoss() && (isApart || !batches.isEmpty())) {
+      stop();
+      return;
+    }
+    LostRanges.add(losses, LostRanges.of(fromOffset, toOffset, loss.getHighestTimestampMs()));
+    skipGap(toOffset);
+  }
+
+  private void encode(ReadableBatch batch) {
+    if (!losses.isEmpty() && sink.tellsLoss()) {
+      stop();
+    } else {
+      sink.encode(batch, this);
+    }
+  }
+
   /** Passes a batch of a segment to the sink, and stops unless that takes all of it. */
   void take(SegmentReader.Batch listed) {
     ByteSlice bytes = listed.bytes();
@@ -265,7 +305,7 @@ public final class Scan {
     StoredBatches.Stored batch = StoredBatches.read(bytes);
     skipGap(batch.offsetOf(batch.recordsBefore(nextOffset)));
     if (!isFull) {
-      sink.encode(new ReadableBatch(batch, ByteSlices.share(bytes)), this);
+      encode(new ReadableBatch(batch, ByteSlices.share(bytes)));
       isFull |= nextOffset < batch.nextOffset();
     }
   }
@@ -279,7 +319,7 @@ public final class Scan {
       }
       if (entry.kind() == EntryKind.STAGED) {
         source.passed(entry);
-      } else if (entry.kind() == EntryKind.DATA && entry.nextOffset() > nextOffset) {
+      } else if (EntryBatches.hasOffsetsFrom(entry, nextOffset)) {
         source.read(entry, nextOffset, receiver);
         if (nextOffset < entry.nextOffset()) {
           stop();
@@ -300,7 +340,7 @@ public final class Scan {
     carriesFate = true;
     skipGap(stored.offsetOf(stored.recordsBefore(nextOffset)));
     if (!isFull) {
-      sink.encode(batch, this);
+      encode(batch);
     }
     return !isFull && nextOffset == stored.nextOffset();
   }
@@ -310,6 +350,12 @@ public final class Scan {
         @Override
         public long bytesToRead() {
           return bytesToLoad();
+        }
+
+        @Override
+        public boolean lose(LostRange loss) {
+          Scan.this.lose(loss);
+          return !isFull;
         }
 
         @Override
@@ -327,7 +373,7 @@ public final class Scan {
           if (batch.stored().firstOffset() > nextOffset || fate == AbortedRanges.Fate.FORGOTTEN) {
             return false; // Only mirrors leave gaps, so the log was cut or rolled meanwhile.
           }
-          sink.encode(batch, Scan.this);
+          encode(batch);
           return !isFull && nextOffset == batch.stored().nextOffset();
         }
       };

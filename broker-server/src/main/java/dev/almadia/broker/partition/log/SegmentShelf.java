@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.segment.SegmentList;
+import dev.almadia.broker.partition.core.segment.SegmentSalvage;
 import dev.almadia.broker.partition.core.segment.SegmentTable;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.Segment;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +26,11 @@ public final class SegmentShelf {
   /** The size of each file, by name. */
   private final Map<String, Long> sizes = new TreeMap<>();
 
-  private final Set<String> damaged = new HashSet<>();
+  /** What is wrong with each damaged file. */
+  private final Map<String, String> damaged = new TreeMap<>();
+
+  /** By a damaged segment's name, a file with those of its batches that some copy had. */
+  private final Map<String, SegmentSalvage.Result> standIns = new TreeMap<>();
 
   /** Segments that no replica could give to this one. */
   private final Set<String> lost = new HashSet<>();
@@ -43,14 +53,48 @@ public final class SegmentShelf {
   public synchronized void remove(String name) {
     sizes.remove(name);
     damaged.remove(name);
+    standIns.remove(name);
     lost.remove(name);
     knownList = null;
   }
 
   /** Notes damage, and returns whether that is news. The file stays, for its intact blocks. */
-  public synchronized boolean markDamaged(String name) {
+  public synchronized boolean markDamaged(String name, String why) {
     knownList = null;
-    return sizes.containsKey(name) && damaged.add(name);
+    return sizes.containsKey(name) && damaged.putIfAbsent(name, why) == null;
+  }
+
+  /** What is wrong with a segment's file, which the text names. */
+  synchronized String causeOf(Segment segment) {
+    return "the file "
+        + segment.getName()
+        + ".segment: "
+        + damaged.getOrDefault(
+            segment.getName(), has(segment.getName()) ? "its size is wrong" : "it is missing");
+  }
+
+  public synchronized SegmentSalvage.@Nullable Result standIn(Segment segment) {
+    return standIns.get(segment.getName());
+  }
+
+  public synchronized void setStandIn(Segment segment, SegmentSalvage.Result standIn) {
+    standIns.put(segment.getName(), standIn);
+    knownList = null;
+  }
+
+  /** Makes the file of a stand-in garbage. */
+  synchronized void dropStandIn(Segment segment) {
+    if (standIns.remove(segment.getName()) != null) {
+      knownList = null;
+    }
+  }
+
+  /** The offsets of a damaged segment that cannot be read; all of them until more is known. */
+  synchronized List<LostRange> unreadable(Segment segment) {
+    SegmentSalvage.Result known = standIn(segment);
+    return known != null
+        ? known.unreadable()
+        : List.of(LostRanges.of(segment.getFirstOffset(), segment.getEndOffset(), 0));
   }
 
   public synchronized void markLost(Segment segment) {
@@ -68,7 +112,7 @@ public final class SegmentShelf {
 
   /** The size of a file that is not known to be damaged; 0 if there is none. */
   public synchronized long intactBytes(String name) {
-    return damaged.contains(name) ? 0 : sizes.getOrDefault(name, 0L);
+    return damaged.containsKey(name) ? 0 : sizes.getOrDefault(name, 0L);
   }
 
   public boolean holds(Segment segment) {
@@ -132,7 +176,14 @@ public final class SegmentShelf {
   }
 
   /** The files that no list will name again, unless nothing has changed since the last call. */
-  synchronized List<String> garbage(SegmentTable table) {
+  synchronized List<String> garbage(SegmentTable table, Supplier<List<Segment>> lostObjects) {
+    if (!standIns.isEmpty()) {
+      Set<String> needed =
+          Stream.concat(missing(table.list()).stream(), lostObjects.get().stream())
+              .map(Segment::getName)
+              .collect(Collectors.toSet());
+      sweptTerm = standIns.keySet().retainAll(needed) ? -1 : sweptTerm;
+    }
     long term = table.appliedTerm();
     List<Segment> unused = missing(table.list());
     if (sweptTerm == term) {
@@ -140,7 +191,9 @@ public final class SegmentShelf {
     }
     sweptTerm = term;
     lost.retainAll(missing.stream().map(Segment::getName).collect(Collectors.toSet()));
-    return table.garbage(sizes.keySet());
+    Set<String> names = new TreeSet<>(sizes.keySet());
+    standIns.values().forEach(standIn -> names.remove(standIn.segment().getName()));
+    return table.garbage(names);
   }
 
   public synchronized List<String> names() {

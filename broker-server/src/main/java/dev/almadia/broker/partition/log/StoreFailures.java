@@ -19,9 +19,11 @@ final class StoreFailures {
                   + partition
                   + " of topic '"
                   + topic
-                  + "' is damaged on broker "
+                  + "' has damage on broker "
                   + brokerId
-                  + " and is not served there",
+                  + " ("
+                  + e.getMessage()
+                  + "); 'almadia cluster health' names the remedy",
               "topic",
               topic,
               "partition",
@@ -30,7 +32,7 @@ final class StoreFailures {
               brokerId);
       // A replica that only a newer version can read stops, and another one leads.
       case NOT_FOUND, NEWER_VERSION -> Errors.noLeader(topic, partition);
-      // Other readers free their files soon. A device error that lasts gives up the replica.
+      // Other readers free their files soon.
       case EXHAUSTED, IO ->
           BrokerError.of(
                   ErrorReason.ERROR_REASON_READ_TIMEOUT,

@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.log;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordRanges;
 import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import java.util.List;
@@ -38,6 +39,11 @@ final class TimeLookup implements EntryBatches.Receiver {
 
     /** Entries from an index on, at least one. */
     List<Entry> entries(long index, long bytesMax);
+
+    /** The end of the log before an entry. */
+    default long offsetBefore(long index) {
+      return entries(index - 1, 1).get(0).nextOffset();
+    }
 
     /** The batch with its records inflated. */
     StoredBatches.Stored plain(StoredBatches.Stored batch);
@@ -95,7 +101,10 @@ final class TimeLookup implements EntryBatches.Receiver {
           break;
         }
         bytes += weightOf(entry);
-        if (entry.kind() == EntryKind.DATA && entry.nextOffset() > nextOffset && isIn(entry)) {
+        if (entry.kind() == EntryKind.LOST) {
+          nextOffset = Math.max(nextOffset, log.offsetBefore(entry.index()));
+        }
+        if (EntryBatches.hasOffsetsFrom(entry, nextOffset) && isIn(entry)) {
           return true;
         }
         index = entry.index() + 1;
@@ -150,12 +159,25 @@ final class TimeLookup implements EntryBatches.Receiver {
     return !isFound;
   }
 
+  /** The record may have been among the lost ones, so the reader must meet them. */
+  @Override
+  public boolean lose(LostRange loss) {
+    nextOffset = Math.max(nextOffset, loss.getFromOffset());
+    isFound = true;
+    return false;
+  }
+
   /** Offset of the first batch from the next offset on that was appended then or later. */
   private long firstAppendedAt(long timeMs) {
     long low = nextOffset;
     long high = endOffset;
     while (low < high) {
-      StoredBatches.Stored middle = batchAt(low + (high - low) / 2);
+      Entry entry = entryAt(low + (high - low) / 2);
+      if (entry.kind() == EntryKind.LOST) {
+        high = Math.max(low, log.offsetBefore(entry.index()));
+        continue;
+      }
+      StoredBatches.Stored middle = StoredBatches.read(entry.payload());
       if (middle.appendTimeMs() < timeMs) {
         low = middle.nextOffset();
       } else {
@@ -165,12 +187,12 @@ final class TimeLookup implements EntryBatches.Receiver {
     return low;
   }
 
-  private StoredBatches.Stored batchAt(long offset) {
+  private Entry entryAt(long offset) {
     long index = log.indexOfOffset(offset);
     while (true) {
       Entry entry = log.entries(index, 1).get(0);
-      if (entry.kind() == EntryKind.DATA && entry.nextOffset() > offset) {
-        return StoredBatches.read(entry.payload());
+      if (EntryBatches.hasOffsetsFrom(entry, offset)) {
+        return entry;
       }
       index = entry.index() + 1;
     }

@@ -26,6 +26,11 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
   }
 
   @Override
+  public boolean tellsLoss() {
+    return true;
+  }
+
+  @Override
   public void encode(ReadableBatch batch, Scan scan) {
     if (scan.maybeHide(batch)) {
       return;

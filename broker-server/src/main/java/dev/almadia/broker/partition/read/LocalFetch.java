@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.partition.core.record.DataLosses;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.Scan;
@@ -157,6 +158,15 @@ final class LocalFetch {
     Scan scan = partition.scanLeased(view, range, read.sink());
     if (!scan.batches().isEmpty()) {
       complete(view, scan);
+      return;
+    }
+    if (!scan.losses().isEmpty()) {
+      fail(
+          DataLosses.givenUp(
+              spec.getTopic(),
+              spec.getPartition(),
+              scan.losses().get(0),
+              partition.stableEnd(view)));
       return;
     }
     advance(view, scan);

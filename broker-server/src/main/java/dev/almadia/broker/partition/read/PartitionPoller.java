@@ -31,7 +31,7 @@ public final class PartitionPoller {
     /** The read succeeded, with or without records. The listener owns the lease. */
     void onRead(PartitionReader.Fetched fetched);
 
-    /** The offset was trimmed, and the client asked to skip lost records. */
+    /** The offset was trimmed or given up, and the client asked to skip lost records. */
     void onDataLoss(DataLoss loss);
 
     /**

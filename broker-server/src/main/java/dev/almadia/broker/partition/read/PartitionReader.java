@@ -322,7 +322,9 @@ public final class PartitionReader {
               });
     }
 
-    /** Corruption is retried, because a leader with a damaged log hands over if it can. */
+    /**
+     * Corruption is retried, because a device's error may pass, or another replica may take over.
+     */
     @Override
     public boolean isRetryable(BrokerError error, boolean wasForwarded) {
       return !Retryable.isOverload(error)

@@ -11,6 +11,7 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Turns;
+import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.ConfirmObjectRequest;
 import dev.almadia.internal.v1.ConfirmObjectResponse;
@@ -239,14 +240,15 @@ final class Evictions {
                 switch (response.getVerdict()) {
                   case OBJECT_VERDICT_INTACT, OBJECT_VERDICT_UNUSED ->
                       CompletableFuture.completedFuture(true);
-                  // The next turn asks again. A damaged file is of no use.
+                  // The next turn asks again. A damaged file stays, for its other batches.
                   case OBJECT_VERDICT_LOST ->
                       work.objects
                           .upload(raftGroupId, response.getSegment())
                           .thenApply(ok -> false)
                           .exceptionallyCompose(
                               thrown ->
-                                  SegmentObjects.isOfContent(thrown)
+                                  Statuses.unwrap(thrown) instanceof StoreException e
+                                          && e.reason() == StoreException.Reason.NOT_FOUND
                                       ? CompletableFuture.completedFuture(true)
                                       : CompletableFuture.failedFuture(thrown));
                   case OBJECT_VERDICT_UNSPECIFIED, UNRECOGNIZED ->

@@ -170,7 +170,7 @@ final class JobRunner {
     return placed == null ? 0 : placed.topic().revision();
   }
 
-  /** Reports a failed read of the log, so that a damaged replica gets replaced. */
+  /** Reports a failed read of the log, so that the entry gets repaired. */
   private <T extends @Nullable Object> T readLog(Supplier<T> read) {
     try {
       return read.get();

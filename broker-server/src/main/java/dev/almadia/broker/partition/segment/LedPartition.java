@@ -30,6 +30,7 @@ import dev.almadia.v1.CompactPartitionResponse;
 import dev.almadia.v1.ErrorReason;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +58,9 @@ final class LedPartition {
   private PlannerState state = PlannerState.INITIAL;
   private boolean isBusy;
   private boolean isClosed;
+
+  /** Lets an operator's change start; null if none waits. */
+  private @Nullable CompletableFuture<Ok> waiting;
 
   /** The kind of the job that runs, or ran last. */
   private Job.Kind kind = Job.Kind.BASIC;
@@ -108,7 +112,7 @@ final class LedPartition {
 
   /** Whether a job runs, is due or has failed. */
   boolean hasWork() {
-    return isBusy || state.hasWork() || backup.hasWork();
+    return isBusy || waiting != null || state.hasWork() || backup.hasWork();
   }
 
   /** Rolls the log up to an offset, and then runs a thorough pass. */
@@ -119,9 +123,34 @@ final class LedPartition {
     return response;
   }
 
+  /**
+   * Runs an operator's change of the list between two jobs. A pass starts anew after it, because it
+   * would leave the new segment out, and still remove the tombstones of its values.
+   */
+  CompletableFuture<Ok> runAlone(Function<SegmentChanges, CompletableFuture<Ok>> change) {
+    if (waiting != null) {
+      return Async.refused(Errors.throttled("changes of a partition's segments at a time", 1));
+    }
+    waiting = new CompletableFuture<>();
+    CompletableFuture<Ok> done =
+        waiting.thenCompose(
+            ok -> {
+              isBusy = true;
+              requests.waitAgain();
+              setState(state.afterFailure(Job.Kind.PASS).afterSuccess());
+              return work.start(() -> change.apply(changes))
+                  .whenComplete((changed, thrown) -> isBusy = false);
+            });
+    advance();
+    return done;
+  }
+
   /** The term has ended here. A job that runs keeps the turn for a pass until it ends. */
   void close() {
     isClosed = true;
+    if (waiting != null) {
+      waiting.completeExceptionally(SegmentChanges.outdated());
+    }
     partition.segments().setProgress(SegmentReport.getDefaultInstance());
     refuseRequests(LeaderReads.noLeader(broker, partition.raftGroupId()));
     setState(isBusy ? state : state.afterPass());
@@ -145,6 +174,12 @@ final class LedPartition {
 
   private void advance() {
     if (isBusy || isClosed || broker.isShuttingDown()) {
+      return;
+    }
+    if (waiting != null) {
+      CompletableFuture<Ok> turn = waiting;
+      waiting = null;
+      turn.complete(Ok.OK);
       return;
     }
     CompletableFuture<Ok> job;

@@ -37,11 +37,13 @@ final class ObjectRepairs {
 
   private final SegmentWork work;
   private final BrokerContext broker;
+  private final SegmentMends mends;
   private final Turns turns;
   private final Map<Long, Round> rounds = new TreeMap<>();
   private final Map<Long, Deadline> nextRounds = new TreeMap<>();
 
-  ObjectRepairs(SegmentWork work) {
+  ObjectRepairs(SegmentWork work, SegmentMends mends) {
+    this.mends = mends;
     this.work = work;
     this.broker = work.broker;
     this.turns = work.newTurns(2);
@@ -133,7 +135,7 @@ final class ObjectRepairs {
                     : askOthers(partition, segment));
   }
 
-  /** Asks the members in turn, until one has the file. */
+  /** Asks the members in turn, until one has the file. If none has, it tries the damaged copies. */
   private CompletableFuture<Ok> askOthers(Partition partition, Segment segment) {
     GroupView view = partition.view();
     Iterator<Integer> left =
@@ -159,6 +161,21 @@ final class ObjectRepairs {
                             CALL_MS)
                         .thenApply(response -> !response.getHeld()),
                     true)
-                : CompletableFuture.completedFuture(false));
+                : mend(partition, segment));
+  }
+
+  /** A failure must not keep the round from the partition's other objects. */
+  private CompletableFuture<Boolean> mend(Partition partition, Segment segment) {
+    return work.start(() -> mends.mend(partition, segment))
+        .handle(
+            (ok, thrown) -> {
+              if (thrown != null) {
+                LOG.debug(
+                    "the object of segment {} is not put together",
+                    segment.getName(),
+                    work.causeOf(thrown));
+              }
+              return false;
+            });
   }
 }

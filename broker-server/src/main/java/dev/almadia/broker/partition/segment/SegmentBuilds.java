@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.record.BatchRecords;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
+import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
@@ -19,6 +20,7 @@ import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.ReadSegmentRequest;
 import dev.almadia.internal.v1.ReadSegmentResponse;
 import dev.almadia.internal.v1.Segment;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -92,6 +95,15 @@ final class SegmentBuilds {
             .thenApply(made -> checked(made.equals(wanted), made)));
   }
 
+  /** Keeps the bytes that a job writes, if it succeeds. */
+  CompletableFuture<Segment> write(
+      Partition partition,
+      String name,
+      Function<Consumer<ByteSlice>, CompletableFuture<Segment>> job) {
+    NewFile file = new NewFile(partition, name, "copy", false);
+    return file.keep(job.apply(file::write));
+  }
+
   private SegmentWriter writerOf(NewFile file, boolean indexesKeys) {
     SegmentWriter writer = new SegmentWriter(file::write, limits.blockBytes(), indexesKeys);
     if (Features.isUsed(Feature.INDEX_CHECKSUMS, work.broker.image())) {
@@ -112,6 +124,7 @@ final class SegmentBuilds {
     private final Partition partition;
     private final Range range;
     private final SegmentWriter writer;
+    private final List<LostRange> losses = new ArrayList<>();
     private long nextOffset;
     private long nextIndex;
     private boolean hasOld;
@@ -127,7 +140,20 @@ final class SegmentBuilds {
     CompletableFuture<Segment> run(String name) {
       return work.paced(this::step)
           .thenApply(
-              ok -> writer.finish().setName(name).setFirstOffset(range.firstOffset()).build());
+              ok -> withLosses(writer.finish().setName(name).setFirstOffset(range.firstOffset())));
+    }
+
+    /** A loss at the end of the range belongs to the segment, or no roll would ever pass it. */
+    private Segment withLosses(Segment.Builder segment) {
+      if (!losses.isEmpty() && !isOver) {
+        segment.setEndOffset(
+            Math.max(writer.endOffset(), losses.get(losses.size() - 1).getToOffset()));
+      }
+      if (!losses.isEmpty() && writer.records() == 0) {
+        long appendTimeMs = partition.trims().loggedAt(range.firstOffset()).appendTimeMs();
+        segment.setFirstAppendMs(appendTimeMs).setLastAppendMs(appendTimeMs);
+      }
+      return segment.addAllLost(LostRanges.within(losses, 0, segment.getEndOffset())).build();
     }
 
     private long step() {
@@ -156,6 +182,7 @@ final class SegmentBuilds {
       for (int i = 0; i < scan.batches().size(); i++) {
         add(ByteSlices.of(scan.batches().get(i)), aborted.get(i));
       }
+      losses.addAll(scan.losses());
       nextOffset = scan.nextOffset();
       nextIndex = scan.nextIndex();
       return Math.max(1, scan.bytes());
@@ -252,7 +279,12 @@ final class SegmentBuilds {
                         .setEndOffset(last.getEndOffset())
                         .setFirstAppendMs(first.getFirstAppendMs())
                         .setLastAppendMs(last.getLastAppendMs())
+                        .addAllLost(lossesOf(inputs))
                         .build()));
+  }
+
+  private static List<LostRange> lossesOf(List<Segment> segments) {
+    return segments.stream().flatMap(segment -> LostRanges.from(segment, 0).stream()).toList();
   }
 
   /** A batch that loses no record keeps its bytes. */

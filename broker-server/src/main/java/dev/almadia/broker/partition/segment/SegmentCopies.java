@@ -14,6 +14,7 @@ import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.SegmentShelf;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.Turns;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.CheckSegmentsRequest;
@@ -64,6 +65,7 @@ public final class SegmentCopies {
   private final BrokerContext broker;
   private final LocalSegments local;
   private final SegmentBuilds builds;
+  private final SegmentMends mends;
   private final Evictions evictions;
   private final ObjectRepairs objectRepairs;
   private final Turns preparations;
@@ -90,7 +92,8 @@ public final class SegmentCopies {
     this.local = work.partitions.segments();
     this.builds = builds;
     this.evictions = new Evictions(work);
-    this.objectRepairs = new ObjectRepairs(work);
+    this.mends = new SegmentMends(work, builds);
+    this.objectRepairs = new ObjectRepairs(work, mends);
     this.preparations = work.newTurns(JOBS_AT_ONCE);
     this.repairs = work.newTurns(JOBS_AT_ONCE);
     Metric.SEGMENTS_MISSING.read(broker.meters(), this, copies -> copies.missingCount);
@@ -100,6 +103,11 @@ public final class SegmentCopies {
   /** Serves ReadSegment. */
   public CompletableFuture<ReadSegmentResponse> read(ReadSegmentRequest request) {
     long raftGroupId = request.getGroupId();
+    if (request.getSalvageBytes() > 0 && request.getPosition() >= 0) {
+      return work.partitions
+          .get(raftGroupId)
+          .read(broker.readPool(), () -> responseOf(DamagedCopy.readFile(local.files(), request)));
+    }
     long left = local.shelf(raftGroupId).intactBytes(request.getSegment()) - request.getPosition();
     if (left <= 0 || request.getPosition() < 0) {
       return CompletableFuture.completedFuture(ReadSegmentResponse.getDefaultInstance());
@@ -115,9 +123,7 @@ public final class SegmentCopies {
                     local
                         .files()
                         .read(raftGroupId, request.getSegment(), request.getPosition(), length);
-                return ReadSegmentResponse.newBuilder()
-                    .setPiece(UnsafeByteOperations.unsafeWrap(piece))
-                    .build();
+                return responseOf(piece);
               } catch (StoreException e) {
                 if (e.reason() == StoreException.Reason.EXHAUSTED) {
                   throw e;
@@ -129,6 +135,12 @@ public final class SegmentCopies {
                 return ReadSegmentResponse.getDefaultInstance();
               }
             });
+  }
+
+  private static ReadSegmentResponse responseOf(byte[] piece) {
+    return ReadSegmentResponse.newBuilder()
+        .setPiece(UnsafeByteOperations.unsafeWrap(piece))
+        .build();
   }
 
   /** Serves PrepareSegment. */
@@ -382,7 +394,7 @@ public final class SegmentCopies {
         .thenApply(ok -> true);
   }
 
-  /** Asks the members in turn. The segment is lost if all of them answer that they lack it. */
+  /** Asks the members in turn for a whole file, and then for what is left of theirs. */
   private CompletableFuture<Ok> copyFromAny(Partition partition, Segment segment, GroupView view) {
     List<Integer> sources =
         new ArrayList<>(
@@ -390,12 +402,12 @@ public final class SegmentCopies {
     sources.remove(Integer.valueOf(broker.brokerId()));
     Collections.rotate(sources, segment.getName().hashCode());
     Set<Integer> lacking = new HashSet<>();
-    Iterator<Integer> left = sources.stream().filter(broker::isReachable).iterator();
-    SegmentShelf shelf = partition.segments().shelf();
+    List<Integer> reachable = sources.stream().filter(broker::isReachable).toList();
+    Iterator<Integer> left = reachable.iterator();
     return work.repeat(
         () -> {
-          if (lacking.size() == sources.size()) {
-            shelf.markLost(segment);
+          if (lacking.size() == reachable.size()) {
+            return mend(partition, segment, reachable.size() == sources.size());
           }
           if (!left.hasNext()) {
             return CompletableFuture.completedFuture(false);
@@ -411,6 +423,25 @@ public final class SegmentCopies {
                     return thrown != null;
                   });
         });
+  }
+
+  /** The segment is lost if no member has it whole, and it cannot be put together either. */
+  private CompletableFuture<Boolean> mend(
+      Partition partition, Segment segment, boolean haveAllAnswered) {
+    SegmentShelf shelf = partition.segments().shelf();
+    return work.start(() -> mends.mend(partition, segment))
+        .handle(
+            (ok, thrown) -> {
+              Throwable cause = thrown == null ? null : work.causeOf(thrown);
+              if (cause != null) {
+                LOG.debug("segment {} is not put together", segment.getName(), cause);
+              }
+              boolean mayPass = cause instanceof BrokerException e && Retryable.is(e.error());
+              if (haveAllAnswered && !mayPass && !shelf.holds(segment)) {
+                shelf.markLost(segment);
+              }
+              return false;
+            });
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.segment;
 
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
@@ -24,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,7 +102,7 @@ public final class SegmentJobs implements AutoCloseable {
   }
 
   public SegmentLosses losses() {
-    return new SegmentLosses();
+    return new SegmentLosses(this);
   }
 
   public ListedSources sources() {
@@ -116,6 +118,15 @@ public final class SegmentJobs implements AutoCloseable {
               ? Async.refused(LeaderReads.noLeader(broker, view.groupId()))
               : duty.led.compact(work.partitions.get(view.groupId()).stableEnd(view));
         });
+  }
+
+  /** As {@link LedPartition#runAlone}, if this broker leads. Thread of the segments only. */
+  CompletableFuture<Ok> runAlone(
+      long raftGroupId, Function<SegmentChanges, CompletableFuture<Ok>> change) {
+    Duty duty = duties.find(raftGroupId);
+    return duty == null
+        ? Async.refused(LeaderReads.noLeader(broker, raftGroupId))
+        : duty.led.runAlone(change);
   }
 
   /** Serves CheckSegments. When objects are read, a leader also checks and repairs its manifest. */

@@ -24,6 +24,9 @@ public final class Leasing {
   /** Stands for no offset, and is above all. */
   private static final long NONE = Long.MAX_VALUE;
 
+  /** The delivery count that marks a result of {@link #lostBefore}. */
+  private static final int LOST = -1;
+
   /** The records that the leader has read. */
   public interface Source {
     /**
@@ -86,6 +89,11 @@ public final class Leasing {
       }
     }
     return missing;
+  }
+
+  /** What a {@link Source} returns for records that were given up, up to this offset. */
+  public static LeasedRecord lostBefore(long offset) {
+    return LeasedRecord.newBuilder().setOffset(offset).setDeliveryCount(LOST).build();
   }
 
   /** Serves one call. Returns null if its first record has to be read. */
@@ -168,10 +176,13 @@ public final class Leasing {
         .build();
   }
 
-  /** Returns the row, or finishes it if compaction has removed its record. */
+  /** Returns the row, or finishes it if its record was compacted away or given up. */
   private @Nullable QueueRow retry(QueueRow row, LeasedRecord found) {
     if (found.getOffset() == row.offset()) {
       return row;
+    }
+    if (found.getDeliveryCount() == LOST) {
+      step.countLoss(row.offset(), 1);
     }
     step.put(row.finished());
     return null;
@@ -183,6 +194,9 @@ public final class Leasing {
    */
   private @Nullable QueueRow open(LeasedRecord found) {
     if (found.getOffset() > queue.nextOffset) {
+      if (found.getDeliveryCount() == LOST) {
+        step.countLoss(queue.nextOffset, found.getOffset() - queue.nextOffset);
+      }
       queue.nextOffset = found.getOffset();
       return null;
     }

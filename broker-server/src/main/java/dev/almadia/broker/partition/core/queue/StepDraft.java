@@ -379,14 +379,15 @@ public final class StepDraft {
             : ": worker '" + worker + "' crashed, hung or lost its connection");
   }
 
-  private void countLoss(long offset, long records) {
+  void countLoss(long offset, long records) {
     totals.setLost(totals.getLost() + records).setLastLossTimeMs(facts.wallMs());
     DataLoss before = queue.loss;
+    long nextOffset = Math.max(offset + records, before == null ? 0 : before.getNextOffset());
     queue.loss =
         DataLoss.newBuilder()
             .setPartition(facts.partition())
             .setFromOffset(before == null ? offset : Math.min(offset, before.getFromOffset()))
-            .setNextOffset(facts.logStartOffset())
+            .setNextOffset(Math.max(nextOffset, facts.logStartOffset()))
             .setLostRecords(records + (before == null ? 0 : before.getLostRecords()))
             .build();
   }

@@ -2,20 +2,22 @@
 package dev.almadia.broker.partition.core.record;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.ErrorReason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the loss of a reader that retention has overtaken. The numbers come from the replica's
- * error, so it does not matter which broker served the read.
+ * Computes the loss of a reader that retention has overtaken, or that meets records which were
+ * given up. The numbers come from the replica's error, so it does not matter which broker served
+ * the read.
  */
 public final class DataLosses {
   private DataLosses() {}
 
   /**
    * The records that a reader loses by continuing at the log start after this error. Null for
-   * errors that no trim caused, such as an offset above the end.
+   * errors that no loss caused, such as an offset above the end.
    *
    * @param partition the reader's partition
    * @param stopOffset the reader's end; later records do not count as lost
@@ -36,6 +38,42 @@ public final class DataLosses {
         .setNextOffset(next)
         .setLostRecords(lost)
         .build();
+  }
+
+  /**
+   * The error at records that were given up. It has the form of a trim's, so that all clients count
+   * the loss. They go on at log_start_offset, which is therefore the end of the loss.
+   */
+  public static BrokerError givenUp(
+      String topic, int partition, LostRange loss, long highWatermark) {
+    long lost = loss.getToOffset() - loss.getFromOffset();
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE,
+        "Partition "
+            + partition
+            + " of topic '"
+            + topic
+            + "' has lost "
+            + lost
+            + (lost == 1 ? " record" : " records")
+            + " at offset "
+            + loss.getFromOffset()
+            + ": the last copy was damaged, and an operator gave it up; go on at "
+            + loss.getToOffset(),
+        "topic",
+        topic,
+        "partition",
+        partition,
+        "requested",
+        loss.getFromOffset(),
+        "log_start_offset",
+        loss.getToOffset(),
+        "high_watermark",
+        highWatermark,
+        "lost_records",
+        lost,
+        "given_up",
+        true);
   }
 
   /** -1 if there is none. */

@@ -100,6 +100,6 @@ public record TrimPoint(long index, long startOffset, long records, long bytes) 
         index,
         last.nextOffset(),
         last.nextOffset() - log.startOffset(),
-        last.endBytes() - first.startBytes());
+        Math.max(0, last.endBytes() - first.startBytes()));
   }
 }

@@ -67,7 +67,11 @@ public final class SegmentIndex {
   }
 
   private long rowsEnd() {
-    return HEAD_BYTES + (long) blocks * BLOCK_BYTES + (long) pages() * PAGE_BYTES;
+    return rowsEnd(blocks, keys);
+  }
+
+  static long rowsEnd(long blocks, long keys) {
+    return HEAD_BYTES + blocks * BLOCK_BYTES + (keys + PAGE_ROWS - 1) / PAGE_ROWS * PAGE_BYTES;
   }
 
   private boolean isChecksumRight() {

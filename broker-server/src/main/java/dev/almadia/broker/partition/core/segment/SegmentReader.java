@@ -10,6 +10,7 @@ import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Reads one segment, and checks all that it reads. Wrong bytes give a {@link StoreException} with
@@ -80,6 +81,24 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
       endOffset = batch.nextOffset();
     }
     return batches;
+  }
+
+  /** As {@link #read}, but it fails only if the first block is damaged. It reports a later one. */
+  public List<Batch> readIntact(long offset, long bytesMax, Consumer<String> onDamage) {
+    try {
+      return read(offset, bytesMax);
+    } catch (StoreException e) {
+      int block = index.blockOf(offset);
+      boolean isDamage =
+          e.reason() == StoreException.Reason.CORRUPT || e.reason() == StoreException.Reason.IO;
+      if (!isDamage
+          || block + 1 >= index.blocks
+          || index.position(block + 2) - index.position(block) > bytesMax) {
+        throw e;
+      }
+      onDamage.accept(String.valueOf(e.getMessage()));
+      return readIntact(offset, Math.min(bytesMax, segment.getFileBytes()) / 4, onDamage);
+    }
   }
 
   /** Where a reader can go on if the block with an offset is damaged. */

@@ -27,7 +27,7 @@ public record SegmentSummary(Segment segment, boolean hasKeys, boolean isIndexCh
   static final int INDEX_BYTES_MAX = 16 << 20;
 
   /** Polynomials have their lowest term in the highest bit, as in the CRC32C itself. */
-  private static final int CRC_POLYNOMIAL = 0x82F63B78;
+  static final int CRC_POLYNOMIAL = 0x82F63B78;
 
   private static final int X_TO_THE_8 = 1 << 23;
 

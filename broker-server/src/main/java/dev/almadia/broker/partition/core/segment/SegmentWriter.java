@@ -143,6 +143,17 @@ public final class SegmentWriter {
     return bytes;
   }
 
+  /**
+   * As {@link #finish}. The index gets a checksum unless it has the original's size without one.
+   */
+  Segment.Builder finishLike(Segment original) {
+    int allBlocks = blocks + (block.position() > 0 ? 1 : 0);
+    hasIndexChecksum =
+        SegmentIndex.rowsEnd(allBlocks, keys == null ? 0 : keys.size()) + SegmentIndex.FOOTER_BYTES
+            != original.getIndexBytes();
+    return finish();
+  }
+
   /** Writes the indexes, and describes the segment, except for its name and first offset. */
   public Segment.Builder finish() {
     if (block.position() > 0) {
