@@ -178,13 +178,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static String lockedBy(Path path, FileChannel channel) throws IOException {
-    ByteBuffer content = ByteBuffer.allocate(32);
-    int count = channel.read(content, 0);
-    String pid = count <= 0 ? "" : new String(content.array(), 0, count, UTF_8).strip();
+    String pid = FileContent.of(channel::read, ByteBuffer.allocate(32)).text().strip();
     return "data directory "
         + path
         + " is in use by another process"
-        + (pid.isEmpty() ? "" : " (pid " + pid + ")")
+        + (pid.matches("[0-9]+") ? " (pid " + pid + ")" : "")
         + "; stop that process, or set another data directory";
   }
 
@@ -334,16 +332,25 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * The note stored under this name; null if none.
+   * The note stored under this name; null if none. An unreadable one is empty, so that its reader
+   * treats it as damaged.
    *
    * @param name lower-case letters
    */
   public byte @Nullable [] note(String name) {
     Path file = path.resolve("almadia-" + name + ".note");
     try {
-      return Files.exists(file) ? Files.readAllBytes(file) : null;
+      if (!Files.exists(file)) {
+        return null;
+      }
+      FileContent content = FileContent.of(file);
+      if (!content.isWhole()) {
+        LOG.warn("the device cannot read {}: check the disk", file);
+        return new byte[0];
+      }
+      return content.toArray();
     } catch (IOException e) {
-      throw new StoreException(Reason.IO, "cannot read " + file, e);
+      throw new StoreException(Reason.IO, "cannot read " + file + ": " + why(e), e);
     }
   }
 

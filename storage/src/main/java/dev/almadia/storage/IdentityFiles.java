@@ -65,7 +65,7 @@ final class IdentityFiles {
   /** Without it the broker is as safe as it was in version 0.1: a full disk must not stop it. */
   private static void keepCopy(Path copy, byte[] content, CrashPoints points) {
     try {
-      if (!Files.exists(copy) || !Arrays.equals(Files.readAllBytes(copy), content)) {
+      if (!Files.exists(copy) || !Arrays.equals(FileContent.of(copy).toArray(), content)) {
         SafeFiles.replace(copy, content, points);
       }
     } catch (IOException e) {

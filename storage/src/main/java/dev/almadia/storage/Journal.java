@@ -12,7 +12,9 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +68,7 @@ final class Journal implements AutoCloseable {
   private final CrashPoints points;
   private final Deque<FullFile> full = new ArrayDeque<>();
   private final Deque<Path> free = new ArrayDeque<>();
+  private final Set<Path> retired = new HashSet<>();
   private JournalFile file;
   private FileChannel channel;
 
@@ -286,7 +289,9 @@ final class Journal implements AutoCloseable {
       }
       Path released = flushed.file().path();
       // One that had to take a single larger round would keep that size for ever.
-      if (free.size() < needed && Files.size(released) <= fileBytes) {
+      if (free.size() < needed
+          && Files.size(released) <= fileBytes
+          && !retired.contains(released)) {
         free.add(released);
       } else {
         Files.delete(released);
@@ -299,7 +304,16 @@ final class Journal implements AutoCloseable {
 
   /** Takes an emptied payload file for later rounds, unless it has enough. */
   boolean recycle(Path emptied, long bytes) {
-    return free.size() < FREE_FILES_MAX && bytes <= fileBytes && free.add(emptied);
+    return free.size() < FREE_FILES_MAX
+        && bytes <= fileBytes
+        && !retired.contains(emptied)
+        && free.add(emptied);
+  }
+
+  /** Keeps a file with a bad sector from being recycled, under either name. */
+  void retire(JournalFile bad) {
+    retired.add(bad.path());
+    retired.add(bad.payloadPath());
   }
 
   /** The place of the last round. */

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -85,11 +86,10 @@ record JournalFile(Path folder, long number) {
   }
 
   /**
-   * Reads the whole file into the buffer, or into a larger one, which is returned then. Version 0.1
-   * wrote files of half a memtable, however large that was: where the JVM has no room for one, it
-   * is mapped.
+   * Reads the whole file into the buffer, or into a larger one. Version 0.1 wrote files of half a
+   * memtable, however large that was: where the JVM has no room for one, it is mapped.
    */
-  ByteBuffer read(ByteBuffer buffer) throws IOException {
+  FileContent read(ByteBuffer buffer) throws IOException {
     try (FileChannel channel = FileChannel.open(path(), StandardOpenOption.READ)) {
       // A full one of the largest has a byte more than a buffer: it is of the padding.
       int bytes = (int) Math.min(channel.size(), Integer.MAX_VALUE);
@@ -98,16 +98,11 @@ record JournalFile(Path folder, long number) {
         try {
           into = ByteBuffer.allocateDirect(bytes);
         } catch (OutOfMemoryError e) {
-          return channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes);
+          return new FileContent(
+              channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes), new BitSet());
         }
       }
-      into.clear().limit(bytes);
-      while (into.hasRemaining()) {
-        if (channel.read(into, into.position()) < 0) {
-          break;
-        }
-      }
-      return into.flip();
+      return FileContent.of(channel::read, into.clear().limit(bytes));
     }
   }
 }

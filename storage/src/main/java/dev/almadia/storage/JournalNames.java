@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,11 +53,10 @@ final class JournalNames {
   }
 
   private static List<Path> inOtherDigits(Path folder) throws IOException {
-    try (Stream<Path> all = Files.list(folder)) {
-      return all.filter(file -> number(file) >= 0)
-          .filter(file -> !file.equals(new JournalFile(folder, number(file)).path()))
-          .toList();
-    }
+    return SafeFiles.filesIn(folder).stream()
+        .filter(file -> number(file) >= 0)
+        .filter(file -> !file.equals(new JournalFile(folder, number(file)).path()))
+        .toList();
   }
 
   /** The file's number, or -1 if it is not of the journal. */

@@ -5,7 +5,6 @@ import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.NewerVersionException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +20,6 @@ final class JournalSalvage implements AutoCloseable {
   private final RocksFiles files;
   private final RepairWriter writer;
   private final GroupSalvage groups;
-  private final long incarnation;
 
   /** By group: the header with the highest index in the journal. */
   private final Map<Long, EntryHeader> newest = new TreeMap<>();
@@ -34,21 +32,19 @@ final class JournalSalvage implements AutoCloseable {
 
   private long lastRound;
 
-  JournalSalvage(RocksFiles files, RepairWriter writer, GroupSalvage groups, long incarnation) {
+  JournalSalvage(RocksFiles files, RepairWriter writer, GroupSalvage groups) {
     this.files = files;
     this.writer = writer;
     this.groups = groups;
-    this.incarnation = incarnation;
   }
 
-  /** Replays the rounds after {@code flushedRound} up to {@code untilRound}. */
-  void replay(List<JournalFile> journal, long flushedRound, long untilRound)
-      throws IOException, RocksDBException {
-    lastRound = flushedRound;
-    ByteBuffer content = ByteBuffer.allocateDirect(0);
-    for (JournalFile file : journal) {
-      content = file.read(content);
-      RoundCursor rounds = new RoundCursor(content, incarnation);
+  /** Replays the rounds that are not flushed, up to {@code untilRound}. */
+  void replay(JournalScan journal, long untilRound) throws IOException, RocksDBException {
+    lastRound = journal.flushedRound();
+    for (JournalFile file : journal.files()) {
+      FileContent found = journal.read(file);
+      ByteBuffer content = found.bytes();
+      RoundCursor rounds = journal.roundsOf(found);
       int soundEnd = 0;
       while (rounds.next()) {
         findHeaders(content, soundEnd, rounds.start());
@@ -56,6 +52,7 @@ final class JournalSalvage implements AutoCloseable {
         long round = rounds.stamp().round();
         if (round > lastRound && round <= untilRound) {
           if (round > lastRound + 1) {
+            journal.checkReached(lastRound);
             endRun();
             atGap = files.db().getSnapshot();
           }
@@ -66,6 +63,7 @@ final class JournalSalvage implements AutoCloseable {
       }
       findHeaders(content, soundEnd, content.limit());
     }
+    journal.checkReached(lastRound);
     endRun();
   }
 

@@ -9,7 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
@@ -29,6 +33,11 @@ final class JournalScan {
   private final long flushedRound;
   private final JournalValidator trail;
 
+  /** Files in which the device has refused a page. */
+  private final Set<JournalFile> unreadable = new HashSet<>();
+
+  private LongPredicate mayLackPayloads = round -> false;
+
   /** A whole file at a time. */
   private ByteBuffer content = ByteBuffer.allocateDirect(0);
 
@@ -41,23 +50,70 @@ final class JournalScan {
    * @param incarnation of the directory, as in the rounds
    * @param flushedRound the newest round in RocksDB's files
    * @param markedRound at least this round was synced
-   * @throws StoreException CORRUPT if a synced round is damaged or missing
    */
   JournalScan(Path folder, long incarnation, long flushedRound, long markedRound)
       throws IOException {
     this.folder = folder;
-    this.files = JournalFile.all(folder);
+    this.files = Files.isDirectory(folder) ? JournalFile.all(folder) : List.of();
     this.incarnation = incarnation;
     this.flushedRound = flushedRound;
-    this.trail = new JournalValidator(flushedRound, markedRound);
+    JournalValidator strict = follow(markedRound);
+    if (strict.damage() == null) {
+      this.trail = strict;
+    } else {
+      // Only now is it known which of the bad rounds were synced.
+      mayLackPayloads = strict::misses;
+      this.trail = follow(markedRound);
+    }
+  }
+
+  private JournalValidator follow(long markedRound) throws IOException {
+    JournalValidator validator = new JournalValidator(flushedRound, markedRound);
     for (JournalFile file : files) {
-      content = file.read(content);
-      trail.follow(file.path(), content, incarnation);
+      FileContent found = read(file);
+      validator.follow(file.path(), found, roundsOf(found));
+    }
+    return validator;
+  }
+
+  /** The content is valid until the next read. */
+  FileContent read(JournalFile file) throws IOException {
+    FileContent found = file.read(content);
+    content = found.bytes();
+    if (!found.isWhole()) {
+      unreadable.add(file);
+    }
+    return found;
+  }
+
+  RoundCursor roundsOf(FileContent found) {
+    return new RoundCursor(found.bytes(), incarnation, mayLackPayloads);
+  }
+
+  /** Whether every read of this file has succeeded. */
+  boolean wasReadable(JournalFile file) {
+    return !unreadable.contains(file);
+  }
+
+  List<JournalFile> files() {
+    return files;
+  }
+
+  long flushedRound() {
+    return flushedRound;
+  }
+
+  JournalValidator trail() {
+    return trail;
+  }
+
+  /** Why a round that may have been acknowledged cannot be used; null if all can. */
+  @Nullable String damage() {
+    if (!Files.isDirectory(folder)) {
+      return folder + " is missing";
     }
     String damage = trail.damage();
-    if (damage != null) {
-      throw new StoreException(Reason.CORRUPT, "journal damaged: " + damage);
-    }
+    return damage == null ? null : "journal damaged: " + damage;
   }
 
   /** The last round that is there. */
@@ -75,6 +131,11 @@ final class JournalScan {
    */
   Journal settle(long fileBytes, CrashPoints points) throws IOException {
     Journal journal = Journal.open(folder, trail.syncedRound(), fileBytes, points);
+    for (JournalFile file : unreadable) {
+      LOG.warn(
+          "the device cannot read all of {}, so it is not used again: check the disk", file.path());
+      journal.retire(file);
+    }
     try {
       points.before(DurableStep.JOURNAL_SYNC);
       writeAnew(journal);
@@ -100,8 +161,7 @@ final class JournalScan {
       if (!isReached || nextRound > lastRound()) {
         continue;
       }
-      content = file.read(content);
-      RoundCursor rounds = new RoundCursor(content, incarnation);
+      RoundCursor rounds = roundsOf(read(file));
       while (rounds.next()) {
         if (rounds.stamp().round() == nextRound) {
           journal.append(withRoom(rounds.record()), false);
@@ -109,9 +169,19 @@ final class JournalScan {
         }
       }
     }
-    if (nextRound <= lastRound()) {
-      throw new IOException(
-          "round " + nextRound + " disappeared during recovery; start the broker again");
+    checkReached(nextRound - 1);
+  }
+
+  /** A later read of a file can fail although the first one has succeeded. */
+  void checkReached(long round) {
+    if (round < lastRound()) {
+      throw new StoreException(
+          Reason.IO,
+          "round "
+              + (round + 1)
+              + " in "
+              + folder
+              + " could be read only once: check the disk, and try again");
     }
   }
 
@@ -153,20 +223,40 @@ final class JournalScan {
     try (WriteOptions options = new WriteOptions().setDisableWAL(true);
         WriteBatch batch = new WriteBatch()) {
       for (JournalFile file : JournalFile.all(folder)) {
-        content = file.read(content);
-        RoundCursor rounds = new RoundCursor(content, incarnation);
+        RoundCursor rounds = roundsOf(read(file));
         while (rounds.next()) {
           if (rounds.stamp().round() == nextRound) {
             batch.clear();
-            placer.begin(
-                new JournalPlace(file.number(), rounds.start()),
-                rounds.end() - rounds.start(),
-                true);
+            begin(placer, file, rounds);
             RoundRecord.apply(rounds.record(), database, placer, batch);
             database.db().write(options, batch);
             nextRound++;
           }
         }
+      }
+    }
+    checkReached(nextRound - 1);
+  }
+
+  private static void begin(PayloadPlacer placer, JournalFile file, RoundCursor round) {
+    // No place may point to a flipped bit.
+    placer.begin(
+        new JournalPlace(file.number(), round.start()),
+        round.end() - round.start(),
+        round.condition() != RoundCursor.Condition.CORRECTED);
+    switch (round.condition()) {
+      case INTACT -> {}
+      case CORRECTED ->
+          LOG.warn(
+              "{} at byte {}: corrected a flipped bit, and nothing is lost; check the disk",
+              file.path(),
+              round.start());
+      case LACKS_PAYLOADS -> {
+        LOG.warn(
+            "{} at byte {}: a batch is damaged, and the rest of its round is kept; see 'almadia cluster health'",
+            file.path(),
+            round.start());
+        placer.placeAll();
       }
     }
   }

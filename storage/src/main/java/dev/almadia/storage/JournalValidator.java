@@ -5,6 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Rounds up to L without a witness may exist only in the page cache. After a failed sync the
  * kernel treats them as written, and no later sync writes them. They count only after they are
  * rewritten.
+ *
+ * <p>The last rounds have no witness, although they may be acknowledged. So an unreadable page
+ * where round L + 1 would be is damage too. Any other unreadable page holds nothing that is needed.
  *
  * <p>Example: flushed is 10, and the journal holds 11, 12, bad bytes, 14. If 14 says "synced up to
  * 12", the crash tore 13, and the journal is truncated after 12. If 14 says "synced up to 13", the
@@ -39,6 +45,14 @@ final class JournalValidator {
   private @Nullable String firstBad;
   private boolean gap;
 
+  /** The unreadable page that may hold the needed round. */
+  private @Nullable String hidden;
+
+  private long highestRound;
+
+  /** The first and the last number of each run of rounds that the journal has skipped. */
+  private final NavigableMap<Long, Long> skipped = new TreeMap<>();
+
   /** Intact rounds that are not known to be synced, in order. */
   private final Deque<Start> unproven = new ArrayDeque<>();
 
@@ -46,22 +60,43 @@ final class JournalValidator {
     this.flushedRound = flushedRound;
     this.markedRound = markedRound;
     this.neededRound = flushedRound + 1;
+    this.highestRound = flushedRound;
   }
 
   /** All that one file holds; files come in the order of their numbers. */
-  void follow(Path file, ByteBuffer content, long incarnation) {
-    RoundCursor rounds = new RoundCursor(content, incarnation);
+  void follow(Path file, FileContent content, RoundCursor rounds) {
     int soundEnd = 0;
+    int nextAt = 0;
     while (rounds.next()) {
       if (rounds.start() > soundEnd) {
         onBad(file, soundEnd);
       }
       soundEnd = rounds.end();
-      onRound(rounds.stamp(), file, rounds.start(), soundEnd);
+      RoundStamp stamp = rounds.stamp();
+      onRound(stamp, file, rounds.start(), soundEnd);
+      if (stamp.round() == lastRound()) {
+        nextAt = soundEnd;
+        hidden = null;
+      }
     }
-    if (soundEnd < content.limit()) {
+    if (soundEnd < content.bytes().limit()) {
       onBad(file, soundEnd);
     }
+    noteHidden(file, content, nextAt);
+    // A large round begins on a page of its own.
+    noteHidden(file, content, (long) nextAt + Math.floorMod(-nextAt, Journal.PAGE_BYTES));
+  }
+
+  /** Checks whether an unreadable page would hide the needed round, if it began there. */
+  private void noteHidden(Path file, FileContent content, long at) {
+    long leftBytes = content.bytes().limit() - at;
+    if (hidden != null || leftBytes < RoundRecord.HEADER_BYTES) {
+      return;
+    }
+    ByteBuffer round = content.bytes().slice((int) at, (int) leftBytes);
+    int bytes = DamagedRounds.numberOf(round) == neededRound ? DamagedRounds.bytesOf(round) : 0;
+    long page = content.firstUnreadable(at, Math.max(bytes, RoundRecord.HEADER_BYTES));
+    hidden = page < 0 ? null : FileContent.refusal(file, page);
   }
 
   /** Bytes that are no round, torn, damaged or left from before. */
@@ -77,6 +112,10 @@ final class JournalValidator {
 
   void onRound(RoundStamp stamp, Path file, long startByte, long endByte) {
     stampedRound = Math.max(stampedRound, stamp.syncedRound());
+    if (stamp.round() > highestRound + 1) {
+      skipped.put(highestRound + 1, stamp.round() - 1);
+    }
+    highestRound = Math.max(highestRound, stamp.round());
     if (gap || stamp.round() < neededRound) {
       return;
     }
@@ -119,10 +158,33 @@ final class JournalValidator {
     return first == null ? end : new End(first.file(), first.startByte());
   }
 
-  /** Describes the damage of synced rounds; null if there is none. */
+  /** Whether this round was synced, is not flushed, and was not found. */
+  boolean misses(long round) {
+    Map.Entry<Long, Long> run = skipped.floorEntry(round);
+    return round <= syncedRound()
+        && (round > highestRound || (run != null && round <= run.getValue()));
+  }
+
+  long highestRound() {
+    return highestRound;
+  }
+
+  /** The journal has all rounds after this one, up to the highest. */
+  long lastSkippedRound() {
+    return skipped.isEmpty() ? flushedRound : skipped.lastEntry().getValue();
+  }
+
+  /** Whether a failed read is the cause of the {@link #damage}. */
+  boolean isUnreadable() {
+    return hidden != null;
+  }
+
+  /** Describes the damage of rounds that may have been synced; null if there is none. */
   @Nullable String damage() {
     if (syncedRound() < neededRound) {
-      return null;
+      return hidden == null
+          ? null
+          : "round " + neededRound + " may have been acknowledged: " + hidden;
     }
     String place = firstBad == null ? "no file of the journal holds it" : firstBad;
     return "round "
@@ -130,6 +192,6 @@ final class JournalValidator {
         + " is missing, although all rounds up to "
         + syncedRound()
         + " were synced: "
-        + place;
+        + (hidden == null ? place : hidden);
   }
 }

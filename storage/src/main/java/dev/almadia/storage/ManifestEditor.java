@@ -28,7 +28,7 @@ final class ManifestEditor {
   static final int BLOCK_BYTES = 32 << 10;
 
   private static final int HEADER_BYTES = 7;
-  private static final int MASK_DELTA = 0xa282ead8;
+  static final int MASK_DELTA = 0xa282ead8;
   private static final int CHANGE_BYTES_MAX = 64;
   private static final int DELETED_FILE = 6;
   private static final int FAMILY = 200;
@@ -76,7 +76,10 @@ final class ManifestEditor {
    */
   static ByteBuffer records(ByteBuffer change, int start) {
     ByteBuffer records =
-        ByteBuffer.allocate(change.remaining() + 4 * HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer.allocate(
+                change.remaining()
+                    + (4 + change.remaining() / (BLOCK_BYTES - HEADER_BYTES)) * HEADER_BYTES)
+            .order(ByteOrder.LITTLE_ENDIAN);
     boolean isFirst = true;
     int at = start;
     while (change.hasRemaining()) {

@@ -33,6 +33,7 @@ final class PayloadPlacer {
   private boolean hasPlaced;
   private JournalPlace round = new JournalPlace(0, 0);
   private boolean isSynced;
+  private boolean placesAll;
   private boolean wasMostlyLarge = true;
 
   // Of the current file.
@@ -74,7 +75,15 @@ final class PayloadPlacer {
     }
     round = place;
     isSynced = synced;
+    placesAll = false;
     allBytes += bytes;
+  }
+
+  /**
+   * Leaves even the small payloads of this round in the journal, where a later read may succeed.
+   */
+  void placeAll() {
+    placesAll = true;
   }
 
   /**
@@ -87,7 +96,9 @@ final class PayloadPlacer {
     int payloadBytes = value.remaining() - HeaderCodec.HEADER_BYTES;
     boolean isLarge = payloadBytes >= options.largePayloadBytes();
     largeBytes += isLarge ? payloadBytes : 0;
-    if (!(isLarge && isSynced && wasMostlyLarge && isAllowed && raiseFormat())) {
+    boolean stays =
+        placesAll ? payloadBytes > 0 : isLarge && isSynced && wasMostlyLarge && isAllowed;
+    if (!(stays && raiseFormat())) {
       batch.put(files.family(family), key, value);
       return null;
     }

@@ -17,9 +17,8 @@ import org.rocksdb.RocksDBException;
  * power loss.
  *
  * <ol>
- *   <li>RocksDB opens and rewrites its manifest. Its table files give the last flushed round.
- *   <li>The journal must continue from there and hold all synced rounds. Its other rounds are
- *       rewritten.
+ *   <li>{@link StoreCheck} proves that manifest, table files and journal agree. It only reads.
+ *   <li>RocksDB opens and rewrites its manifest. Rounds not known to be synced are rewritten.
  *   <li>The journal's rounds are replayed into RocksDB.
  * </ol>
  */
@@ -61,14 +60,30 @@ final class Recovery {
     return directory.path().resolve(MARK_FILE);
   }
 
-  static Opened open(DataDirectory directory, StoreOptions options) {
+  static JournalScan scan(DataDirectory directory, long flushedRound, long markedRound)
+      throws IOException {
+    return new JournalScan(
+        journalOf(directory), incarnationOf(directory), flushedRound, markedRound);
+  }
+
+  /**
+   * Opens the store, and makes it if the directory is new.
+   *
+   * @param readsGroups false if the caller knows the groups already
+   */
+  static Opened open(DataDirectory directory, StoreOptions options, boolean readsGroups) {
     Path store = storeOf(directory);
     CrashPoints points = directory.points();
     SyncedMark mark = null;
     RocksFiles files = null;
     try {
-      if (!directory.isReady()) {
+      JournalScan scan;
+      if (directory.isReady()) {
+        JournalNames.makeReadable(journalOf(directory));
+        scan = new StoreCheck(directory, readsGroups).accept();
+      } else {
         makeFolders(directory, store);
+        scan = scan(directory, 0, 0);
       }
       mark = openMark(directory);
       SpareFile.maybeGiveUp(directory.path());
@@ -76,13 +91,14 @@ final class Recovery {
       points.before(DurableStep.DATABASE_OPEN);
       files = RocksFiles.open(directory, store, options, holdsFlushes);
       points.after(DurableStep.DATABASE_OPEN);
-      return replay(directory, files, mark, options);
+      return replay(directory, files, mark, scan, options);
     } catch (RocksDBException e) {
       close(files, mark);
       throw doesNotOpen(store, e);
     } catch (IOException e) {
       close(files, mark);
-      throw new StoreException(Reason.IO, "cannot read " + directory.path() + ": " + e, e);
+      throw new StoreException(
+          Reason.IO, "cannot open the store in " + directory.path() + ": " + e, e);
     } catch (RuntimeException e) {
       close(files, mark);
       throw e;
@@ -115,7 +131,7 @@ final class Recovery {
     points.after(DurableStep.STORE_MAKE);
   }
 
-  /** A missing RocksDB file counts as corruption too. */
+  /** A file that is missing, or that the device cannot read, counts as damaged too. */
   static StoreException doesNotOpen(Path store, RocksDBException e) {
     StoreException error = StoreErrors.of(e, "the store in " + store + " does not open");
     String said = String.valueOf(e.getMessage());
@@ -125,29 +141,21 @@ final class Recovery {
           "the disk of " + store + " is full: free some space and start again; no data is lost",
           e);
     }
+
     boolean isMissing = said.contains("No such file") || said.contains("does not exist");
-    return error.reason() == Reason.CORRUPT || isMissing
+    boolean isUnreadable = said.contains("While pread") || said.contains("While reading file");
+    return error.reason() == Reason.CORRUPT || isMissing || isUnreadable
         ? new StoreException(Reason.CORRUPT, String.valueOf(error.getMessage()), e)
         : error;
   }
 
   private static Opened replay(
-      DataDirectory directory, RocksFiles files, SyncedMark mark, StoreOptions options)
+      DataDirectory directory,
+      RocksFiles files,
+      SyncedMark mark,
+      JournalScan scan,
+      StoreOptions options)
       throws IOException, RocksDBException {
-    Path folder = journalOf(directory);
-    if (!Files.isDirectory(folder)) {
-      throw new StoreException(Reason.CORRUPT, folder + " is missing");
-    }
-    JournalNames.makeReadable(folder);
-    long incarnation = incarnationOf(directory);
-    RoundStamp flushed = files.flushedRound();
-    if (flushed != null && flushed.incarnation() != incarnation) {
-      throw new StoreException(
-          Reason.WRONG_DIRECTORY,
-          "the store in " + directory.path() + " was made for another directory");
-    }
-    long flushedRound = flushed == null ? 0 : flushed.round();
-    JournalScan scan = new JournalScan(folder, incarnation, flushedRound, mark.round());
     DiskSpaceManager room = new DiskSpaceManager(directory.path(), files, options);
     PayloadPlacer placer = new PayloadPlacer(directory, files, options);
     Journal journal = scan.settle(options.journalFileBytes(), directory.points());
@@ -155,7 +163,7 @@ final class Recovery {
       journal.useDirectWrites();
     }
     try {
-      if (scan.lastRound() > flushedRound) {
+      if (scan.lastRound() > scan.flushedRound()) {
         scan.replay(files, placer);
         // So that however often a broker starts, it has not more to replay each time.
         room.maybeFlush();
@@ -176,7 +184,7 @@ final class Recovery {
     }
   }
 
-  private static SyncedMark openMark(DataDirectory directory) {
+  private static SyncedMark openMark(DataDirectory directory) throws IOException {
     Path file = markOf(directory);
     long incarnation = incarnationOf(directory);
     return directory.isReady()

@@ -12,10 +12,17 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Makes the copies of a repair: one of the store to try it on, and those that it keeps. */
+/**
+ * Handles the files of a repair. It works on a copy of the store, which takes the store's place at
+ * the end. So the original is kept whole, and a repair that was cut short begins from it again.
+ */
 final class RepairFiles {
   private static final String COPY_FOLDER = "repair.tmp";
+
+  /** The next synced mark. It lies among the kept files until the repair is done. */
+  private static final String NEXT_MARK = "unfinished.mark";
 
   private final DataDirectory directory;
 
@@ -27,7 +34,29 @@ final class RepairFiles {
     return directory.path().resolve(COPY_FOLDER);
   }
 
-  /** Copies the store. Table files never change, so a second name is copy enough. */
+  /** Lets a message name the store instead of its copy. */
+  String withRealPaths(String message) {
+    return message.replace(storeCopy().toString(), Recovery.storeOf(directory).toString());
+  }
+
+  /** The folder of a repair that was cut short; null if there is none. */
+  private @Nullable Path unfinished() throws IOException {
+    if (Files.exists(Recovery.markOf(directory))) {
+      return null;
+    }
+    try (Stream<Path> all = Files.list(directory.path())) {
+      return all.filter(one -> Files.exists(nextMark(one))).findFirst().orElse(null);
+    }
+  }
+
+  /** The name has the incarnation, because the folder stays when its broker begins anew. */
+  private Path nextMark(Path kept) {
+    return kept.resolve(directory.incarnation() + "." + NEXT_MARK);
+  }
+
+  /**
+   * Copies the store. Its files are replaced but never changed, so a second name is copy enough.
+   */
   void copyStore() throws IOException {
     deleteCopy();
     SafeFiles.createPrivateDirectory(storeCopy());
@@ -38,12 +67,15 @@ final class RepairFiles {
           (directory.path() + " belongs to user " + owner.getName())
               + ": run the repair as that user, or the broker could not use the new files");
     }
-    for (Path file : filesIn(Recovery.storeOf(directory))) {
-      Path copy = storeCopy().resolve(file.getFileName());
-      if (file.toString().endsWith(".sst")) {
-        Files.createLink(copy, file);
-      } else {
-        Files.copy(file, copy);
+    Path kept = unfinished();
+    Path store =
+        kept != null && Files.exists(kept.resolve("store"))
+            ? kept.resolve("store")
+            : Recovery.storeOf(directory);
+    for (Path file : SafeFiles.filesIn(store)) {
+      // RocksDB makes its other files anew.
+      if (file.getFileName().toString().matches("[0-9]+\\.sst|CURRENT|(MANIFEST|OPTIONS)-[0-9]+")) {
+        Files.createLink(storeCopy().resolve(file.getFileName()), file);
       }
     }
   }
@@ -52,41 +84,51 @@ final class RepairFiles {
     Recovery.deleteTree(storeCopy());
   }
 
-  private static List<Path> filesIn(Path folder) throws IOException {
-    if (!Files.isDirectory(folder)) {
-      return List.of();
-    }
-    try (Stream<Path> all = Files.list(folder)) {
-      return all.filter(Files::isRegularFile).toList();
-    }
-  }
-
-  /** Copies the journal's files, which the store will reuse. A repeated repair finds them there. */
-  Path keepJournal(List<JournalFile> journal, long lastRound) throws IOException {
-    Path kept = directory.path().resolve(SetAside.FOLDER_PREFIX + "repair-" + lastRound);
-    Path folder = kept.resolve("journal");
-    List<Path> missing = new ArrayList<>();
-    long bytes = 0;
-    for (JournalFile file : journal) {
-      if (Files.notExists(folder.resolve(file.path().getFileName()))) {
-        missing.add(file.path());
-      }
-      bytes += Files.size(file.path()) * (missing.contains(file.path()) ? 2 : 1);
-    }
-    long lacking = bytes - directory.path().toFile().getUsableSpace();
+  static void checkRoom(Path folder, long bytes) {
+    long lacking = bytes - folder.toFile().getUsableSpace();
     if (lacking > 0) {
       throw new StoreException(
           Reason.IO,
           ("the repair needs " + ((lacking >> 20) + 1) + " MiB more free space in ")
-              + (directory.path() + "; nothing was changed"));
+              + (folder + "; nothing was changed"));
     }
+  }
+
+  private Path keptFolder(long lastRound) throws IOException {
+    Path kept = unfinished();
+    for (long number = lastRound; kept == null; number++) {
+      Path folder = directory.path().resolve(SetAside.FOLDER_PREFIX + "repair-" + number);
+      kept = Files.exists(folder.resolve("store")) ? null : folder;
+    }
+    return kept;
+  }
+
+  /**
+   * Keeps the journal's files, which the store will reuse. A repeated repair finds them there. A
+   * file with a bad sector is kept itself, because the device may give that sector later.
+   */
+  Path keepJournal(JournalScan journal, long lastRound) throws IOException {
+    Path kept = keptFolder(lastRound);
+    Path folder = kept.resolve("journal");
+    List<JournalFile> missing = new ArrayList<>();
+    long bytes = 0;
+    for (JournalFile file : journal.files()) {
+      if (Files.notExists(folder.resolve(file.path().getFileName()))) {
+        missing.add(file);
+      }
+      bytes += Files.size(file.path()) * (missing.contains(file) ? 2 : 1);
+    }
+    checkRoom(directory.path(), bytes);
     SafeFiles.createPrivateDirectory(kept);
     SafeFiles.createPrivateDirectory(folder);
-    for (Path file : missing) {
-      Path unfinished = folder.resolve("copy.tmp");
-      Files.copy(file, unfinished, StandardCopyOption.REPLACE_EXISTING);
-      sync(unfinished);
-      Files.move(unfinished, folder.resolve(file.getFileName()));
+    for (JournalFile file : missing) {
+      FileContent content = journal.read(file);
+      Path target = folder.resolve(file.path().getFileName());
+      if (journal.wasReadable(file)) {
+        SafeFiles.replace(target, content.bytes(), CrashPoints.NONE);
+      } else {
+        Files.createLink(target, file.path());
+      }
     }
     sync(folder);
     sync(kept);
@@ -94,23 +136,36 @@ final class RepairFiles {
     return kept;
   }
 
-  /** Keeps the store as it was before the repair. */
-  void keepStore(Path kept) throws IOException {
-    if (Files.notExists(kept.resolve("store"))) {
-      for (Path file : filesIn(storeCopy())) {
-        sync(file);
+  /** Puts the closed copy in the store's place. The last rename lets the store open again. */
+  void install(Path kept, JournalScan journal) throws IOException {
+    for (JournalFile file : journal.files()) {
+      Path original = kept.resolve("journal").resolve(file.path().getFileName());
+      if (!journal.wasReadable(file) || Files.isSameFile(original, file.path())) {
+        SafeFiles.replace(file.path(), journal.read(file).bytes(), CrashPoints.NONE);
       }
-      sync(storeCopy());
-      Files.move(storeCopy(), kept.resolve("store"));
+    }
+    Path store = Recovery.storeOf(directory);
+    if (Files.exists(kept.resolve("store"))) {
+      // This is the result of the earlier attempt, which no broker has opened.
+      Recovery.deleteTree(store);
+    } else {
+      Files.move(store, kept.resolve("store"));
       sync(kept);
     }
+    sync(storeCopy());
+    Files.move(storeCopy(), store);
+    sync(directory.path());
+    directory.points().before(DurableStep.MARK_WRITE);
+    Files.move(nextMark(kept), Recovery.markOf(directory), StandardCopyOption.ATOMIC_MOVE);
+    sync(directory.path());
+    sync(kept);
   }
 
   /** Keeps a group's segments, which the broker deletes if the group no longer lists them. */
   void keepSegments(Path kept, long groupId, boolean isRemoved) throws IOException {
     Path segments = Path.of("segments", Long.toString(groupId));
     Path folder = kept.resolve(segments);
-    List<Path> files = filesIn(directory.path().resolve(segments));
+    List<Path> files = SafeFiles.filesIn(directory.path().resolve(segments));
     if (files.isEmpty()) {
       return;
     }
@@ -138,6 +193,8 @@ final class RepairFiles {
       sync(kept);
       sync(directory.path());
     }
+    SyncedMark.create(nextMark(kept), Recovery.incarnationOf(directory), directory.points())
+        .close();
   }
 
   private static void sync(Path path) throws IOException {

@@ -122,7 +122,7 @@ public final class RocksLogStore implements LogStore {
       boolean ownsDirectory,
       StoreOptions options,
       @Nullable RocksLogStore former) {
-    Recovery.Opened opened = Recovery.open(directory, options);
+    Recovery.Opened opened = Recovery.open(directory, options, former == null);
     RocksLogStore store = null;
     try {
       store = new RocksLogStore(directory, ownsDirectory, options, former, opened);

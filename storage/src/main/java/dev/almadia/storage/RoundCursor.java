@@ -2,15 +2,33 @@
 package dev.almadia.storage;
 
 import java.nio.ByteBuffer;
+import java.util.function.LongPredicate;
 
-/** Iterates over the intact rounds in a journal file, including those after damage. */
+/** Iterates over the usable rounds in a journal file, including those after damage. */
 final class RoundCursor {
+  /** How a round was found. */
+  enum Condition {
+    INTACT,
+    /** It is right in memory. The file has a flipped bit. */
+    CORRECTED,
+    /** Some of its payloads are damaged, and nothing else is. */
+    LACKS_PAYLOADS
+  }
+
+  private final LongPredicate mayLackPayloads;
   private final ByteBuffer content;
   private final long incarnation;
   private int start;
   private int end;
+  private Condition condition = Condition.INTACT;
 
-  RoundCursor(ByteBuffer content, long incarnation) {
+  /**
+   * Starts before the first round.
+   *
+   * @param mayLackPayloads by round; true only if it was synced, because a torn one looks the same
+   */
+  RoundCursor(ByteBuffer content, long incarnation, LongPredicate mayLackPayloads) {
+    this.mayLackPayloads = mayLackPayloads;
     this.content = content;
     this.incarnation = incarnation;
   }
@@ -18,14 +36,32 @@ final class RoundCursor {
   /** Advances to the next round, if any, skipping bytes that are not a round. */
   boolean next() {
     for (int at = end; at < content.limit(); at += RoundRecord.ALIGNMENT) {
-      int bytes = RoundRecord.bytesAt(content, at, incarnation);
-      if (bytes > 0) {
-        start = at;
-        end = at + bytes;
+      if (DamagedRounds.beginsAt(content, at, incarnation) && maybeTake(at)) {
         return true;
       }
     }
     return false;
+  }
+
+  private boolean maybeTake(int at) {
+    ByteBuffer round = content.slice(at, content.limit() - at);
+    if (RoundRecord.bytesAt(round, 0, incarnation) > 0) {
+      condition = Condition.INTACT;
+    } else if (!round.isReadOnly() && DamagedRounds.maybeCorrect(round, incarnation)) {
+      condition = Condition.CORRECTED;
+    } else if (mayLackPayloads.test(DamagedRounds.numberOf(round))
+        && DamagedRounds.lacksOnlyPayloads(round, incarnation)) {
+      condition = Condition.LACKS_PAYLOADS;
+    } else {
+      return false;
+    }
+    start = at;
+    end = at + DamagedRounds.bytesOf(round);
+    return true;
+  }
+
+  Condition condition() {
+    return condition;
   }
 
   /** Where the round begins in the content. */

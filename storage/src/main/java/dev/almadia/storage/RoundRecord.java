@@ -32,10 +32,10 @@ final class RoundRecord {
   /** Records begin at multiples of it. */
   static final int ALIGNMENT = Long.BYTES;
 
-  private static final int SIZE_AT = RoundStamp.BYTES;
-  private static final int CHECKSUM_AT = SIZE_AT + Integer.BYTES;
-  private static final int OPERATION_BYTES = 2 + Short.BYTES + Integer.BYTES;
-  private static final byte PUT = 1;
+  static final int SIZE_AT = RoundStamp.BYTES;
+  static final int CHECKSUM_AT = SIZE_AT + Integer.BYTES;
+  static final int OPERATION_BYTES = 2 + Short.BYTES + Integer.BYTES;
+  static final byte PUT = 1;
   private static final byte DELETE = 2;
   private static final byte DELETE_RANGE = 3;
   private static final byte MOVE = 4;
@@ -150,7 +150,7 @@ final class RoundRecord {
     return buffer;
   }
 
-  private static int checksum(ByteBuffer from, int at, int bodyBytes) {
+  static int checksum(ByteBuffer from, int at, int bodyBytes) {
     CRC32C crc = new CRC32C();
     crc.update(from.duplicate().limit(at + CHECKSUM_AT).position(at));
     crc.update(from.duplicate().limit(at + HEADER_BYTES + bodyBytes).position(at + HEADER_BYTES));

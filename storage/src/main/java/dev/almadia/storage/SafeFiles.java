@@ -12,7 +12,9 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +31,10 @@ final class SafeFiles {
    * there at all after a crash.
    */
   static void replace(Path file, byte[] content, CrashPoints points) throws IOException {
+    replace(file, ByteBuffer.wrap(content), points);
+  }
+
+  static void replace(Path file, ByteBuffer content, CrashPoints points) throws IOException {
     Path directory = file.toAbsolutePath().getParent();
     if (directory == null) {
       throw new IOException("no directory: " + file);
@@ -43,7 +49,7 @@ final class SafeFiles {
                 StandardOpenOption.TRUNCATE_EXISTING),
             permissions(temporary, "rw-------"))) {
       points.before(DurableStep.FILE_WRITE);
-      writeFully(channel, ByteBuffer.wrap(content), 0);
+      writeFully(channel, content, 0);
       points.after(DurableStep.FILE_WRITE);
       points.before(DurableStep.FILE_SYNC);
       sync(channel, true);
@@ -76,6 +82,16 @@ final class SafeFiles {
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(posix))
         }
         : new FileAttribute<?>[0];
+  }
+
+  /** The regular files of a folder; none if it is missing. */
+  static List<Path> filesIn(Path folder) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return List.of();
+    }
+    try (Stream<Path> all = Files.list(folder)) {
+      return all.filter(Files::isRegularFile).toList();
+    }
   }
 
   /** Makes creations, renames and deletions in a directory survive a crash. */

@@ -56,7 +56,13 @@ final class SetAside {
     if (!Files.exists(plan)) {
       return;
     }
-    Path folder = directory.resolve(Files.readString(plan));
+    String named = FileContent.of(plan).text();
+    // The file's existence is the decision. Damage in it costs only the folder's name.
+    Path folder =
+        directory.resolve(
+            named.matches(FOLDER_PREFIX + "[\\w.-]+")
+                ? named
+                : FOLDER_PREFIX + Files.getLastModifiedTime(plan).toMillis());
     SafeFiles.createPrivateDirectory(folder);
     try (Stream<Path> found = Files.list(directory)) {
       List<Path> all = found.toList();

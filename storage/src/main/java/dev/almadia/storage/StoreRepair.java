@@ -5,8 +5,10 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.HardState;
 import dev.almadia.raft.core.NewerVersionException;
+import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.RestoredLog;
+import dev.almadia.raft.store.NewReplica;
 import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
@@ -29,11 +31,11 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * Repairs a store offline. {@link #open} salvages the journal into memory, the caller looks at the
- * result, and {@link #commit} makes it durable in one flush. One thread.
+ * Repairs a store offline. {@link #open} salvages a copy of it, the caller looks at the result, and
+ * {@link #commit} puts the copy in its place. One thread.
  *
- * <p>Nobody knows which groups the missing rounds have changed. So after damage to the journal,
- * every replica gets a {@link HardState#forgotten forgotten} vote.
+ * <p>Nobody knows which groups the missing rounds have changed. So after damage to the journal, the
+ * manifest or the meta rows, every replica gets a {@link HardState#forgotten forgotten} vote.
  */
 public final class StoreRepair implements AutoCloseable {
   /**
@@ -47,7 +49,9 @@ public final class StoreRepair implements AutoCloseable {
   private final DataDirectory directory;
   private final RepairFiles copies;
   private final RocksFiles files;
-  private final List<JournalFile> journal;
+  private final JournalScan journal;
+  private final JournalSalvage rounds;
+  private final GroupSalvage mending;
   private final JournalFile lastFile;
   private final RepairWriter writer;
   private final long stateGroup;
@@ -58,7 +62,8 @@ public final class StoreRepair implements AutoCloseable {
   private @Nullable String journalDamage;
   private @Nullable String stateDamage;
   private @Nullable RestoredLog stateLog;
-  private long lastRound;
+  private long stateEnd;
+  private boolean hasOldRows;
 
   /**
    * A replica as the repair leaves it.
@@ -83,26 +88,26 @@ public final class StoreRepair implements AutoCloseable {
    *
    * @param stateGroup the group that needs no entry before its checkpoint; all its entries are read
    * @param otherDamage damage beside the store that counts like that of the journal; null if none
-   * @param isTrial whether to work on a copy, which cannot be committed
+   * @param isTrial whether only the result is wanted, and no commit
    */
   public record Order(long stateGroup, @Nullable String otherDamage, boolean isTrial) {}
 
   private StoreRepair(
       DataDirectory directory,
-      RepairFiles copies,
+      JournalScan journal,
       RocksFiles files,
       StoreOptions options,
       Order order)
       throws IOException, RocksDBException {
     this.directory = directory;
-    this.copies = copies;
+    this.copies = new RepairFiles(directory);
     this.files = files;
     this.stateGroup = order.stateGroup();
     this.isTrial = order.isTrial();
     this.journalDamage = order.otherDamage();
     Path folder = Recovery.journalOf(directory);
-    this.journal = Files.isDirectory(folder) ? JournalFile.all(folder) : List.of();
-    long number = journal.isEmpty() ? 0 : journal.get(journal.size() - 1).number();
+    this.journal = journal;
+    long number = journal.files().stream().mapToLong(JournalFile::number).max().orElse(0);
     this.lastFile = new JournalFile(folder, Math.max(number, lastFileOfShares()) + 1);
     this.writer =
         new RepairWriter(
@@ -110,6 +115,8 @@ public final class StoreRepair implements AutoCloseable {
             new PayloadPlacer(directory, files, options),
             Recovery.incarnationOf(directory),
             new JournalPlace(lastFile.number(), 0));
+    this.mending = new GroupSalvage(files, writer, stateGroup);
+    this.rounds = new JournalSalvage(files, writer, mending);
   }
 
   /**
@@ -123,24 +130,21 @@ public final class StoreRepair implements AutoCloseable {
       throw new StoreException(Reason.NOT_FOUND, directory.path() + " holds no data yet");
     }
     RepairFiles copies = new RepairFiles(directory);
-    Path store = order.isTrial() ? copies.storeCopy() : Recovery.storeOf(directory);
     RocksFiles files = null;
     StoreRepair repair = null;
     boolean isOpen = false;
     try {
-      copies.copyStore();
-      files = RocksFiles.open(directory, store, options, true);
-      repair = new StoreRepair(directory, copies, files, options, order);
-      repair.salvage();
+      StoreSalvage found = new StoreSalvage(directory, copies);
+      JournalScan journal = found.run(options);
+      files = RocksFiles.open(directory, copies.storeCopy(), options, true);
+      repair = new StoreRepair(directory, journal, files, options, order);
+      repair.salvage(found);
       isOpen = true;
       return repair;
     } catch (RocksDBException e) {
-      StoreException error = Recovery.doesNotOpen(Recovery.storeOf(directory), e);
-      throw new StoreException(
-          error.reason(),
-          String.valueOf(error.getMessage())
-              .replace(store.toString(), Recovery.storeOf(directory).toString()),
-          e);
+      throw withRealPaths(copies, Recovery.doesNotOpen(copies.storeCopy(), e));
+    } catch (StoreException e) {
+      throw withRealPaths(copies, e);
     } catch (NewerVersionException e) {
       throw newer(e.found());
     } catch (IllegalArgumentException e) {
@@ -152,6 +156,10 @@ public final class StoreRepair implements AutoCloseable {
         close(repair == null ? null : repair.writer, files, copies);
       }
     }
+  }
+
+  private static StoreException withRealPaths(RepairFiles copies, StoreException e) {
+    return new StoreException(e.reason(), copies.withRealPaths(String.valueOf(e.getMessage())), e);
   }
 
   private static StoreException newer(String found) {
@@ -172,28 +180,27 @@ public final class StoreRepair implements AutoCloseable {
     return last;
   }
 
-  private void salvage() throws IOException, RocksDBException {
-    long incarnation = Recovery.incarnationOf(directory);
-    RoundStamp flushed = files.flushedRound();
-    if (flushed != null && flushed.incarnation() != incarnation) {
-      throw new StoreException(
-          Reason.WRONG_DIRECTORY,
-          "the store in " + directory.path() + " was made for another directory");
+  private void salvage(StoreSalvage found) throws IOException, RocksDBException {
+    journalDamage = found.damage() == null ? journalDamage : found.damage();
+    hasOldRows = found.hasOldRows();
+    for (Map.Entry<Long, GroupMeta> row : found.metaRows().entrySet()) {
+      writer.putMeta(row.getKey(), row.getValue());
     }
-    long flushedRound = flushed == null ? 0 : flushed.round();
-    long untilRound = checkJournal(incarnation, flushedRound);
-    GroupSalvage mending = new GroupSalvage(files, writer, stateGroup);
-    try (JournalSalvage salvage = new JournalSalvage(files, writer, mending, incarnation)) {
-      salvage.replay(journal, flushedRound, untilRound);
-      lastRound = salvage.lastRound();
-      long stateEnd = lastIndexOf(stateGroup);
-      stateDamage =
-          mending.rewriteStateGroup(
-              DamagedTables.read(directory).stream()
-                  .anyMatch(table -> table.replicas().containsKey(stateGroup)));
-      hold();
-      describe(salvage, stateEnd);
+    try (rounds) {
+      rounds.replay(journal, found.doubtsEnd(journal) ? Long.MAX_VALUE : journal.lastRound());
     }
+    if (hasOldRows) {
+      for (Map.Entry<Long, GroupMeta> row : metaRows().entrySet()) {
+        writer.putMeta(row.getKey(), MetaSalvage.caughtUp(files, row.getKey(), row.getValue()));
+      }
+    }
+    stateEnd = lastIndexOf(stateGroup);
+    stateDamage =
+        mending.rewriteStateGroup(
+            DamagedTables.read(directory).stream()
+                .anyMatch(table -> table.replicas().containsKey(stateGroup)));
+    hold();
+    describe();
   }
 
   private long lastIndexOf(long groupId) {
@@ -202,28 +209,14 @@ public final class StoreRepair implements AutoCloseable {
     }
   }
 
-  /** Judges the journal as a start does, and returns the last round to replay. */
-  private long checkJournal(long incarnation, long flushedRound) throws IOException {
-    try (SyncedMark mark =
-        SyncedMark.open(Recovery.markOf(directory), incarnation, CrashPoints.NONE)) {
-      if (!Files.isDirectory(lastFile.folder())) {
-        throw new StoreException(Reason.CORRUPT, lastFile.folder() + " is missing");
-      }
-      return new JournalScan(lastFile.folder(), incarnation, flushedRound, mark.round())
-          .lastRound();
-    } catch (StoreException e) {
-      if (e.reason() != Reason.CORRUPT) {
-        throw e;
-      }
-      journalDamage = e.getMessage();
-      return Long.MAX_VALUE;
-    }
+  private Map<Long, GroupMeta> metaRows() {
+    Map<Long, GroupMeta> all = new TreeMap<>();
+    MetaRows.forEach(files, (groupId, row) -> all.put(groupId, GroupMeta.decode(row, groupId)));
+    return all;
   }
 
   private void hold() throws RocksDBException {
-    Map<Long, GroupMeta> all = new TreeMap<>();
-    MetaRows.forEach(files, (groupId, row) -> all.put(groupId, GroupMeta.decode(row, groupId)));
-    for (Map.Entry<Long, GroupMeta> group : all.entrySet()) {
+    for (Map.Entry<Long, GroupMeta> group : metaRows().entrySet()) {
       GroupMeta meta = group.getValue();
       if (meta.destroyed()) {
         destroyed.add(group.getKey());
@@ -235,7 +228,7 @@ public final class StoreRepair implements AutoCloseable {
   }
 
   /** Reads the groups as the next start will. */
-  private void describe(JournalSalvage salvage, long stateEnd) {
+  private void describe() {
     Restorer restorer = new Restorer(files, Map.of(), Map.of());
     restorer.load();
     for (RestoredGroup found : restorer.restore()) {
@@ -252,7 +245,7 @@ public final class StoreRepair implements AutoCloseable {
       if (groupId == stateGroup) {
         stateLog = log;
       }
-      EntryHeader newest = journalDamage == null ? null : salvage.newest(groupId);
+      EntryHeader newest = journalDamage == null ? null : rounds.newest(groupId);
       // An entry of an earlier term was truncated, not lost.
       if (newest != null
           && (newest.index() <= state.lastIndex() || newest.term() < state.last().term())) {
@@ -273,7 +266,34 @@ public final class StoreRepair implements AutoCloseable {
     }
   }
 
-  /** Why rounds may be missing; null if none is. */
+  /**
+   * Makes the meta rows anew that a damaged table file has cost these groups. Other groups stay as
+   * they are.
+   *
+   * @param replicaIds by Raft group: the id of its only member
+   */
+  public void adopt(Map<Long, Integer> replicaIds) {
+    if (!hasOldRows) {
+      return;
+    }
+    try {
+      for (Map.Entry<Long, Integer> only : replicaIds.entrySet()) {
+        Group group = groups.get(only.getKey());
+        if (group != null && group.selfId() == 0) {
+          NewReplica alone =
+              new NewReplica(only.getValue(), GroupConfig.ofVoters(List.of(only.getValue())));
+          writer.putMeta(
+              only.getKey(), MetaSalvage.caughtUp(files, only.getKey(), GroupMeta.created(alone)));
+        }
+      }
+      hold();
+    } catch (RocksDBException e) {
+      throw withRealPaths(copies, StoreErrors.of(e, "a meta row cannot be made anew"));
+    }
+    describe();
+  }
+
+  /** Why rounds or votes may be missing; null if none is. */
   public @Nullable String journalDamage() {
     return journalDamage;
   }
@@ -319,7 +339,8 @@ public final class StoreRepair implements AutoCloseable {
   }
 
   /**
-   * Makes the repair durable. After a crash the store stays closed, and the repair can be repeated.
+   * Makes the repair durable, and ends all reading. After a crash the store stays closed, and the
+   * repair can be repeated.
    *
    * @param prepare stores what must be durable before the store opens again
    * @return the folder with the files as they were
@@ -330,10 +351,7 @@ public final class StoreRepair implements AutoCloseable {
       throw new IllegalStateException("a trial cannot be committed");
     }
     try {
-      Path kept = copies.keepJournal(journal, lastRound);
-      if (stateDamage != null || !removed.isEmpty()) {
-        copies.keepStore(kept);
-      }
+      Path kept = copies.keepJournal(journal, rounds.lastRound());
       copies.moveMark(kept);
       for (Map.Entry<Long, Group> group : groups.entrySet()) {
         if (group.getValue().lostEntries() > 0 || removed.contains(group.getKey())) {
@@ -348,13 +366,12 @@ public final class StoreRepair implements AutoCloseable {
       SafeFiles.createPrivateDirectory(lastFile.folder());
       Files.createFile(lastFile.path());
       SafeFiles.syncDirectory(lastFile.folder());
-      writer.flush(lastRound + (journalDamage == null ? 0 : SKIPPED_ROUNDS));
+      writer.flush(rounds.lastRound() + (journalDamage == null ? 0 : SKIPPED_ROUNDS));
       if (stateDamage != null) {
         releaseDamagedTables();
       }
-      SyncedMark.create(
-              Recovery.markOf(directory), Recovery.incarnationOf(directory), directory.points())
-          .close();
+      files.close();
+      copies.install(kept, journal);
       return kept;
     } catch (IOException | RocksDBException e) {
       throw new StoreException(

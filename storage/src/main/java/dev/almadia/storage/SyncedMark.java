@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores the number of a synced round outside the journal. If the journal ends before that round,
@@ -23,6 +25,8 @@ import java.util.zip.CRC32C;
  * <p>Log writer thread only.
  */
 final class SyncedMark implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(SyncedMark.class);
+
   /** Slots lie in different sectors and pages, so that one write cannot tear both. */
   private static final int SLOT_DISTANCE = 4096;
 
@@ -48,42 +52,56 @@ final class SyncedMark implements AutoCloseable {
   /** Makes the file anew with round 0. */
   static SyncedMark create(Path file, long incarnation, CrashPoints points) {
     try {
-      byte[] both = new byte[SLOT_DISTANCE + SLOT_BYTES];
-      ByteBuffer slot = encode(ByteBuffer.allocate(SLOT_BYTES), incarnation, 0);
-      System.arraycopy(slot.array(), 0, both, 0, SLOT_BYTES);
-      System.arraycopy(slot.array(), 0, both, SLOT_DISTANCE, SLOT_BYTES);
-      SafeFiles.replace(file, both, points);
+      replace(file, incarnation, 0, points);
       return open(file, incarnation, points);
     } catch (IOException e) {
       throw new StoreException(Reason.IO, "cannot make " + file + ": " + e, e);
     }
   }
 
+  private static void replace(Path file, long incarnation, long round, CrashPoints points)
+      throws IOException {
+    byte[] slot = encode(ByteBuffer.allocate(SLOT_BYTES), incarnation, round).array();
+    SafeFiles.replace(
+        file,
+        ByteBuffer.allocate(SLOT_DISTANCE + SLOT_BYTES).put(slot).put(SLOT_DISTANCE, slot).array(),
+        points);
+  }
+
   /**
-   * Opens the file.
+   * Returns the marked round, and changes nothing.
    *
-   * @throws StoreException CORRUPT if it is missing or neither slot can be read
+   * @throws StoreException CORRUPT if the file is missing or neither slot can be read
    */
-  static SyncedMark open(Path file, long incarnation, CrashPoints points) {
+  static long read(Path file, long incarnation) throws IOException {
     if (!Files.exists(file)) {
       throw new StoreException(Reason.CORRUPT, file + " is missing");
     }
-    try {
-      FileChannel channel =
-          FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
-      SyncedMark mark = new SyncedMark(file, channel, incarnation, points);
-      long first = mark.readSlot(0);
-      long second = mark.readSlot(1);
-      if (first < 0 && second < 0) {
-        channel.close();
-        throw new StoreException(Reason.CORRUPT, file + " is damaged in both halves");
-      }
-      mark.round = Math.max(first, second);
-      mark.nextSlot = first > second ? 1 : 0;
-      return mark;
-    } catch (IOException e) {
-      throw new StoreException(Reason.IO, "cannot read " + file + ": " + e, e);
+    return roundOf(file, FileContent.of(file), incarnation);
+  }
+
+  private static long roundOf(Path file, FileContent content, long incarnation) {
+    long round = Math.max(readSlot(content, 0, incarnation), readSlot(content, 1, incarnation));
+    if (round < 0) {
+      throw FileContent.damage(file + " is damaged in both halves", !content.isWhole());
     }
+    return round;
+  }
+
+  /** Opens a file that {@link #read} has accepted. */
+  static SyncedMark open(Path file, long incarnation, CrashPoints points) throws IOException {
+    FileContent content = FileContent.of(file);
+    long round = roundOf(file, content, incarnation);
+    if (!content.isWhole()) {
+      // To write a slot, the kernel would have to read the rest of its page.
+      LOG.warn("the device cannot read half of {}, so it is written anew: check the disk", file);
+      replace(file, incarnation, round, points);
+    }
+    SyncedMark mark =
+        new SyncedMark(file, FileChannel.open(file, StandardOpenOption.WRITE), incarnation, points);
+    mark.round = round;
+    mark.nextSlot = readSlot(content, 1, incarnation) < round ? 1 : 0;
+    return mark;
   }
 
   private static ByteBuffer encode(ByteBuffer into, long incarnation, long round) {
@@ -95,15 +113,14 @@ final class SyncedMark implements AutoCloseable {
   }
 
   /** The slot's round, or -1 if it holds none of this incarnation. */
-  private long readSlot(int slot) throws IOException {
-    ByteBuffer found = ByteBuffer.allocate(SLOT_BYTES);
-    int count = channel.read(found, (long) slot * SLOT_DISTANCE);
-    if (count < SLOT_BYTES) {
+  private static long readSlot(FileContent content, int slot, long incarnation) {
+    if (content.bytes().limit() < slot * SLOT_DISTANCE + SLOT_BYTES) {
       return -1;
     }
+    ByteBuffer found = content.bytes().slice(slot * SLOT_DISTANCE, SLOT_BYTES);
     long value = found.getLong(2 * Long.BYTES);
     ByteBuffer right = encode(ByteBuffer.allocate(SLOT_BYTES), incarnation, value);
-    return right.equals(found.flip()) ? value : -1;
+    return right.equals(found) ? value : -1;
   }
 
   /** At least this round was on stable storage. */

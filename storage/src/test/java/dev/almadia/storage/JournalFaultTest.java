@@ -88,10 +88,8 @@ class JournalFaultTest {
   private static long scan(Image image) throws IOException {
     try (DataDirectory directory = DataDirectory.openAny(image.root())) {
       Path folder = image.root().resolve("journal");
-      return new JournalScan(folder, Recovery.incarnationOf(directory), 0, 0).lastRound();
-    } catch (StoreException e) {
-      assertThat(e.reason()).isEqualTo(Reason.CORRUPT);
-      return -1;
+      JournalScan scan = new JournalScan(folder, Recovery.incarnationOf(directory), 0, 0);
+      return scan.damage() == null ? scan.lastRound() : -1;
     }
   }
 

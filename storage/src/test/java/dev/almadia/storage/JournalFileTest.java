@@ -41,9 +41,9 @@ class JournalFileTest {
 
     public static void main(String[] args) throws Exception {
       Path folder = Path.of(args[0]);
-      ByteBuffer first = new JournalFile(folder, 1).read(ByteBuffer.allocateDirect(0));
+      ByteBuffer first = new JournalFile(folder, 1).read(ByteBuffer.allocateDirect(0)).bytes();
       System.out.print(first.remaining() + " " + first.get(first.limit() - 1));
-      ByteBuffer second = new JournalFile(folder, 2).read(first);
+      ByteBuffer second = new JournalFile(folder, 2).read(first).bytes();
       System.out.print(", " + second.remaining() + " " + second.get(0));
     }
   }

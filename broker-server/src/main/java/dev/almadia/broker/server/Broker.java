@@ -2,7 +2,6 @@
 package dev.almadia.broker.server;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.almadia.broker.cluster.membership.RepairNote;
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.BrokerConfig.LogFormat;
@@ -266,9 +265,11 @@ public final class Broker {
     try {
       directory = DataDirectory.open(config.data(), config.brokerId());
       EarlyQuestions.checkJoin(config, tls, directory);
-      RepairNote unused = new RepairNote(identity(directory));
+
       segments = SegmentDirectory.open(directory);
-      store = RepairingLogStore.open(directory, storeOptions(config).withLogs(logFamilies));
+      store =
+          DamagedDirectory.openStore(
+              config, directory, storeOptions(config).withLogs(logFamilies), damageWaitMs);
     } catch (StoreException e) {
       try (DataDirectory refused = directory) {
         if (refused == null || e.reason() != StoreException.Reason.CORRUPT || damageWaitMs < 0) {

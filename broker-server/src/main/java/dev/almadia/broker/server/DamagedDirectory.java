@@ -4,14 +4,18 @@ package dev.almadia.broker.server;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.almadia.broker.cluster.core.SetAsideDecision;
 import dev.almadia.broker.cluster.core.health.RepairHints;
+import dev.almadia.broker.cluster.membership.RepairNote;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.DataDirectory;
+import dev.almadia.storage.RepairingLogStore;
+import dev.almadia.storage.StoreOptions;
 import dev.almadia.storage.objects.StoreAddress;
 import io.grpc.Deadline;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -32,7 +36,48 @@ final class DamagedDirectory {
   /** The metadata leader answers from the second question on, and must be found first. */
   private static final int TURNS_MIN = 3;
 
+  private static final long REREAD_MS = 5_000;
+
   private DamagedDirectory() {}
+
+  /**
+   * Opens the store. Failed reads may pass, so a broker that would set its data aside repeats them
+   * first.
+   *
+   * @throws StoreException CORRUPT if the damage lasts; otherwise as {@link RepairingLogStore#open}
+   */
+  static RepairingLogStore openStore(
+      BrokerConfig config, DataDirectory directory, StoreOptions options, long waitMs) {
+    Deadline end =
+        Deadline.after(othersOf(config).isEmpty() ? -1 : 2 * waitMs, TimeUnit.MILLISECONDS);
+    while (true) {
+      try {
+        RepairNote unused = new RepairNote(Broker.identity(directory));
+        return RepairingLogStore.open(directory, options);
+      } catch (StoreException e) {
+        boolean mayPass =
+            e.reason() == StoreException.Reason.CORRUPT && e.getCause() instanceof IOException;
+        if (!mayPass || end.isExpired()) {
+          throw e;
+        }
+        LOG.warn("{}; reading it again", e.getMessage());
+        Uninterruptibles.sleepUninterruptibly(REREAD_MS, TimeUnit.MILLISECONDS);
+      }
+    }
+  }
+
+  private static Set<Endpoint> othersOf(BrokerConfig config) {
+    Set<Endpoint> others = new LinkedHashSet<>(config.join());
+    config
+        .initialBrokers()
+        .forEach(
+            (id, address) -> {
+              if (id != config.brokerId()) {
+                others.add(address);
+              }
+            });
+    return others;
+  }
 
   /**
    * Sets the directory's data aside. Only closing it may follow.
@@ -49,15 +94,7 @@ final class DamagedDirectory {
       throws StartupException {
     String what = String.valueOf(damage.getMessage());
     String path = directory.path().toString();
-    Set<Endpoint> others = new LinkedHashSet<>(config.join());
-    config
-        .initialBrokers()
-        .forEach(
-            (id, address) -> {
-              if (id != config.brokerId()) {
-                others.add(address);
-              }
-            });
+    Set<Endpoint> others = othersOf(config);
     if (others.isEmpty()) {
       throw new StartupException(
           what

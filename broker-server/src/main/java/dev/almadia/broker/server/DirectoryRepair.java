@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.server.RepairPlan.Outcome;
 import dev.almadia.raft.core.NewerVersionException;
+import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import dev.almadia.storage.DataDirectory;
@@ -19,7 +20,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -116,10 +119,34 @@ public final class DirectoryRepair implements AutoCloseable {
     return metadata.image();
   }
 
-  private RepairPlan makePlan() {
+  /**
+   * Names the replicas that are alone to the store, which may have lost their ids. Returns the
+   * metadata.
+   */
+  private MetadataImage adoptLoneReplicas(BrokerIdentity identity, int self) {
+    if (directory.formedWith().size() == 1
+        && !RepairNote.knowsOthers(identity, new MetadataStateMachine().image())) {
+      store.adopt(Map.of(METADATA, ReplicaId.of(self, 0)));
+    }
     MetadataImage image = readMetadata();
+    Map<Long, Integer> lone = new TreeMap<>();
+    image
+        .partitionsByRaftGroup()
+        .forEach(
+            (raftGroupId, placed) -> {
+              int replicaId = placed.partition().replicaOn(self);
+              if (replicaId != 0 && placed.partition().hasOnly(replicaId)) {
+                lone.put(raftGroupId, replicaId);
+              }
+            });
+    store.adopt(lone);
+    return image;
+  }
+
+  private RepairPlan makePlan() {
     int self = directory.brokerId();
     BrokerIdentity identity = Broker.identity(directory);
+    MetadataImage image = adoptLoneReplicas(identity, self);
     StoreRepair.Group metadata = store.groups().get(METADATA);
     boolean isRead = metadata != null && metadata.damage() == null;
     boolean isAlone =

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "repair",
     description = {
-      "Salvage the data directory of a stopped broker whose journal or metadata is damaged.",
+      "Salvage the data directory of a stopped broker whose journal, manifest or metadata is damaged.",
       "Without --yes it only shows what each partition would lose. It keeps the damaged files. It"
           + " exits with 7 if it may have lost data that no other broker has."
     },
@@ -77,7 +77,7 @@ public final class RepairCommand extends ConsoleCommand {
       new Output(console, format)
           .tree(tree(plan, kept), columns -> isIntact ? "" : table(plan).render(columns));
       if (isIntact) {
-        console.say("nothing to repair: the journal and the metadata in " + data + " are intact");
+        console.say("nothing to repair: the broker can start on " + data);
         return ExitCode.OK;
       }
       notes(plan).forEach(console::say);
@@ -135,6 +135,10 @@ public final class RepairCommand extends ConsoleCommand {
     List<RepairPlan.Replica> goOn =
         plan.replicas().stream().filter(one -> one.outcome() == Outcome.GOES_ON).toList();
     List<String> notes = new ArrayList<>();
+    if (plan.damage().contains("the device cannot read")) {
+      notes.add(
+          "a failed read may pass: if the disk works again, the broker starts without a repair");
+    }
     if (plan.mayLackMore()) {
       notes.add("the missing bytes may also have held the last writes of any other partition");
     }

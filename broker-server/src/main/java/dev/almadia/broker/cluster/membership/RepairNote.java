@@ -6,6 +6,7 @@ import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.internal.v1.LostReplica;
 import dev.almadia.internal.v1.RepairState;
 import dev.almadia.raft.store.StoreException;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,12 @@ public final class RepairNote {
    */
   public RepairNote(BrokerIdentity identity) {
     this.identity = identity;
-    this.exists = identity.note(NAME) != null;
+    byte[] stored = identity.note(NAME);
+    if (stored != null && stored.length == 0) {
+      String what = "almadia-repair.note is damaged: it is empty, or the device cannot read it";
+      throw new StoreException(StoreException.Reason.CORRUPT, what, new IOException(what));
+    }
+    this.exists = stored != null;
     this.state =
         exists
             ? PeerDiskPositions.read(identity, NAME, RepairState.parser(), DAMAGED)

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.raft.store.StoreException.Reason;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+
+/**
+ * Reads from a table file what the manifest says about it. RocksDB's reader for Java hides
+ * deletions and sequence numbers, so this parses the blocks that follow the rows, in format 5.
+ */
+final class TableBounds {
+  private static final int FOOTER_BYTES = 53;
+  private static final int PUT = 1;
+
+  private TableBounds() {}
+
+  /** Describes a file, in level 0; null if it is unfinished or damaged. */
+  static Manifest.@Nullable Table read(Path file, long number) throws IOException {
+    RocksLibrary.load();
+    try (Options options = new Options();
+        SstFileReader reader = new SstFileReader(options);
+        FileChannel channel = FileChannel.open(file)) {
+      // This checks the checksums of the blocks that are parsed here.
+      reader.open(file.toString());
+      return parse(channel, number);
+    } catch (RocksDBException e) {
+      StoreException error = Recovery.doesNotOpen(file, e);
+      if (error.reason() != Reason.CORRUPT) {
+        throw error;
+      }
+      return null;
+    } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+      return null;
+    }
+  }
+
+  private static Manifest.Table parse(FileChannel channel, long number) throws IOException {
+    ByteBuffer footer = bytesAt(channel, channel.size() - FOOTER_BYTES, FOOTER_BYTES).position(1);
+    Map<String, ByteBuffer> blocks = byName(block(channel, footer));
+    ByteBuffer index = block(channel, footer);
+    Map<String, ByteBuffer> properties = byName(block(channel, valueOf(blocks, "properties")));
+    TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+    addKeys(index, Varints.get(valueOf(properties, "index.key.is.user.key")) != 0, keys);
+    if (blocks.containsKey("rocksdb.range_del")) {
+      forEach(
+          block(channel, valueOf(blocks, "range_del")),
+          (from, to) -> keys.addAll(List.of(userKey(from), to)));
+    }
+    long sequence = Varints.get(valueOf(properties, "key.largest.seqno"));
+    // Among equal keys a higher sequence number comes first.
+    return new Manifest.Table(
+        (int) Varints.get(valueOf(properties, "column.family.id")),
+        0,
+        number,
+        channel.size(),
+        internalKey(keys.first(), ((sequence + 1) << Byte.SIZE) | PUT),
+        internalKey(keys.last(), 0),
+        0,
+        sequence);
+  }
+
+  /** The index has the last key, the place and the first key of each block. */
+  private static void addKeys(ByteBuffer index, boolean hasUserKeys, Set<byte[]> keys) {
+    byte[] last = new byte[0];
+    while (index.hasRemaining()) {
+      int shared = (int) Varints.get(index);
+      last = joined(last, shared, Varints.getBytes(index));
+      keys.add(hasUserKeys ? last : userKey(last));
+      // After a shared prefix the place is one number, and otherwise two.
+      for (int left = shared == 0 ? 2 : 1; left > 0; left--) {
+        long unused = Varints.get(index);
+      }
+      keys.add(userKey(Varints.getBytes(index)));
+    }
+  }
+
+  private static void forEach(ByteBuffer block, BiConsumer<byte[], byte[]> reader) {
+    byte[] key = new byte[0];
+    while (block.hasRemaining()) {
+      int shared = (int) Varints.get(block);
+      long ownBytes = Varints.get(block);
+      long valueBytes = Varints.get(block);
+      key = joined(key, shared, Varints.take(block, ownBytes));
+      reader.accept(key, Varints.take(block, valueBytes));
+    }
+  }
+
+  /** A key, from the bytes that it shares with the previous one and its own. */
+  static byte[] joined(byte[] previous, int shared, byte[] own) {
+    return ByteBuffer.allocate(shared + own.length).put(previous, 0, shared).put(own).array();
+  }
+
+  private static Map<String, ByteBuffer> byName(ByteBuffer block) {
+    Map<String, ByteBuffer> rows = new TreeMap<>();
+    forEach(
+        block,
+        (key, value) ->
+            rows.put(new String(key, StandardCharsets.US_ASCII), ByteBuffer.wrap(value)));
+    return rows;
+  }
+
+  private static ByteBuffer valueOf(Map<String, ByteBuffer> rows, String name) {
+    return rows.getOrDefault("rocksdb." + name, ByteBuffer.allocate(0));
+  }
+
+  /** The rows of the block whose position and size come next, without its list of restarts. */
+  private static ByteBuffer block(FileChannel channel, ByteBuffer place) throws IOException {
+    ByteBuffer block = bytesAt(channel, Varints.get(place), (int) Varints.get(place));
+    int end = block.limit() - Integer.BYTES;
+    // The highest bits of the count are flags.
+    return block.limit(end - Integer.BYTES * (block.getInt(end) & 0x0FFF_FFFF));
+  }
+
+  private static ByteBuffer bytesAt(FileChannel channel, long position, int count)
+      throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(count).order(ByteOrder.LITTLE_ENDIAN);
+    if (!KeptFiles.fill(channel, position, bytes)) {
+      throw new IllegalArgumentException("the file ends early");
+    }
+    return bytes.flip();
+  }
+
+  static byte[] userKey(byte[] internalKey) {
+    return Arrays.copyOfRange(internalKey, 0, internalKey.length - Long.BYTES);
+  }
+
+  private static byte[] internalKey(byte[] key, long suffix) {
+    return ByteBuffer.allocate(key.length + Long.BYTES)
+        .order(ByteOrder.LITTLE_ENDIAN)
+        .put(key)
+        .putLong(suffix)
+        .array();
+  }
+}
