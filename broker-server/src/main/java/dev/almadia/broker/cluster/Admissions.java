@@ -21,6 +21,7 @@ import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.internal.v1.RegisterBrokerResponse;
+import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.ErrorReason;
@@ -34,6 +35,7 @@ final class Admissions {
   private final PeerAddresses peerAddresses;
   private final Set<Integer> initialBrokers;
   private final DiskRedundancyCheck redundancy;
+  private final DiskProofs proofs;
 
   Admissions(ControlParts parts) {
     this.context = parts.context();
@@ -41,6 +43,7 @@ final class Admissions {
     this.peerAddresses = parts.addresses();
     this.initialBrokers = parts.facts().initialBrokers();
     this.redundancy = new DiskRedundancyCheck(parts);
+    this.proofs = new DiskProofs(parts);
   }
 
   /** Decides on a registration. Call it on the metadata leader. */
@@ -57,7 +60,7 @@ final class Admissions {
     Decision<Ok> checked =
         known == null || known.incarnation().equals(broker.getIncarnation())
             ? Decision.ok()
-            : checkOtherDisk(image, known, broker.getIncarnation());
+            : checkOtherDisk(image, known, broker);
     return checked.then(
         ok ->
             Decision.accept(
@@ -87,9 +90,12 @@ final class Admissions {
 
   /**
    * A new disk waits while some Raft group needs the last one: it may be an empty directory that
-   * the broker got by mistake. A former disk does not wait, because it may be what they need.
+   * the broker got by mistake. A former disk at the registered address undoes such a mistake, and
+   * does not wait. At another address it must be needed.
    */
-  private Decision<Ok> checkOtherDisk(MetadataImage image, BrokerImage known, String incarnation) {
+  private Decision<Ok> checkOtherDisk(
+      MetadataImage image, BrokerImage known, BrokerRegistration broker) {
+    String incarnation = broker.getIncarnation();
     int brokerId = known.brokerId();
     if (context.isReachable(brokerId) && !context.linkedDisk(brokerId).equals(incarnation)) {
       return Decision.refuse(
@@ -106,31 +112,33 @@ final class Admissions {
               known.internalEndpoint()));
     }
     FormerDisk former = image.formerDisk(brokerId, incarnation);
-    if (former != null) {
-      return isBarred(former)
-          ? Decision.refuse(ClusterErrors.brokerDecommissioned(brokerId))
-          : Decision.ok();
+    GroupView view = context.raft().view(MetadataImage.METADATA_GROUP);
+    GroupConfig members = view == null ? GroupConfig.UNKNOWN : view.config();
+    int replica =
+        former == null ? 0 : former.replicas().getOrDefault(MetadataImage.METADATA_GROUP, 0);
+    if (members.barred().contains(replica)) {
+      // A forced recovery of the metadata has excluded it.
+      return Decision.refuse(ClusterErrors.brokerDecommissioned(brokerId));
     }
-    if (image.wasGivenUp(brokerId, known.incarnation())) {
+    if (image.wasGivenUp(brokerId, known.incarnation())
+        || (former != null && known.internalEndpoint().equals(broker.getInternalEndpoint()))) {
       return Decision.ok();
     }
     DiskNeed need = redundancy.needOf(brokerId, incarnation);
-    return need != null
+    if (need == null) {
+      return Decision.refuse(
+          BrokerError.of(
+                  ErrorReason.ERROR_REASON_BROKER_STARTING,
+                  former == null
+                      ? "its data directory is new, and the cluster checks whether it needs the last one"
+                      : "its data directory was replaced, and the cluster checks whether it needs it",
+                  "broker_id",
+                  brokerId)
+              .with(Obstacles.HINT, Obstacles.WAIT));
+    }
+    return former == null
         ? need.checkReplace(brokerId)
-        : Decision.refuse(
-            BrokerError.of(
-                    ErrorReason.ERROR_REASON_BROKER_STARTING,
-                    "its data directory is new, and the cluster checks whether it needs the last one",
-                    "broker_id",
-                    brokerId)
-                .with(Obstacles.HINT, Obstacles.WAIT));
-  }
-
-  /** Whether a forced recovery of the metadata has excluded the disk's replica. */
-  private boolean isBarred(FormerDisk disk) {
-    GroupView view = context.raft().view(MetadataImage.METADATA_GROUP);
-    return view != null
-        && view.config().barred().contains(disk.replicas().get(MetadataImage.METADATA_GROUP));
+        : need.checkReturn(former, members.has(replica), known.internalEndpoint());
   }
 
   /**
@@ -165,10 +173,13 @@ final class Admissions {
     noteAddressOf(image, request);
     long forgotten = context.forgottenRound(asker, request.getIncarnation(), request.getDiskRuns());
     answer.setForgottenRound(forgotten);
-    if ((forgotten > 0 || request.getPutBack()) && leadsMetadata()) {
+    if (forgotten == 0 && !request.getPutBack()) {
+      proofs.forget(asker);
+    } else if (leadsMetadata()) {
       DiskNeed need = redundancy.needOf(asker, request.getIncarnation());
       if (need != null) {
-        answer.setNeededFor(need.neededFor());
+        answer.setNeededFor(
+            need.neededFor().isEmpty() ? proofs.neededFor(asker) : need.neededFor());
       }
     }
     context
@@ -181,6 +192,12 @@ final class Admissions {
                 : request.getObstacle());
     image.brokers().values().forEach(broker -> answer.addBrokers(registrationOf(broker)));
     return answer.build();
+  }
+
+  /** With a leader, the metadata does not need the vote of a former disk. */
+  private boolean hasLeader() {
+    GroupView view = context.raft().view(MetadataImage.METADATA_GROUP);
+    return view != null && view.leaderId() != 0 && context.isReachable(view.leaderId());
   }
 
   private boolean leadsMetadata() {
@@ -196,7 +213,8 @@ final class Admissions {
         known != null
             && (known.incarnation().equals(request.getIncarnation())
                 || (image.formerDisk(asker, request.getIncarnation()) != null
-                    && !context.isReachable(asker)));
+                    && !context.isReachable(asker)
+                    && !hasLeader()));
     if (!isPeer) {
       return;
     }

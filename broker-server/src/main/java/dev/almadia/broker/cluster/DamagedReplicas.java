@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.cluster.core.DiskNeed;
+import dev.almadia.broker.cluster.core.OtherCopies;
+import dev.almadia.broker.cluster.membership.CopyProofs;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
@@ -13,63 +14,71 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.LoseReplicas;
 import dev.almadia.internal.v1.LostReplica;
 import dev.almadia.internal.v1.MetadataCommand;
-import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.internal.v1.ReportDamageRequest;
 import dev.almadia.internal.v1.ReportDamageResponse;
 import dev.almadia.raft.core.config.ReplicaId;
-import io.grpc.Context;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides which damaged replicas are given up. A damaged replica may hold the last copy of some
- * records. It is kept while the other replicas have no leader or no majority without it; an
- * operator must decide then.
+ * Decides on the metadata leader which damaged replicas are given up. Each needs its {@link
+ * CopyProofs proof}, and the other replicas must still be there. Any thread.
  */
 final class DamagedReplicas {
   private final BrokerContext context;
-  private final Router router;
+  private final Forwarder forwarder;
   private final ReplicaReports reports;
   private final MetadataChanges changes;
 
+  /** The proofs for brokers of earlier versions, by broker. */
+  private final Map<Integer, CopyProofs> proofs = new ConcurrentHashMap<>();
+
   DamagedReplicas(ControlParts parts) {
     this.context = parts.context();
-    this.router = parts.router();
+    this.forwarder = parts.forwarder();
     this.reports = new ReplicaReports(parts);
     this.changes = new MetadataChanges(parts);
   }
 
   /** Handles a broker's report. Call it on the thread of the call's handler. */
   CompletableFuture<ReportDamageResponse> giveUp(ReportDamageRequest request) {
-    List<Long> idle =
-        request.getReplicasList().stream()
-            .filter(replica -> !replica.getIsVoting())
-            .map(LostReplica::getGroupId)
-            .toList();
-    // The timer leaves the caller's gRPC context: these questions are the leader's own.
-    return Async.startOn(
-            Async.timer(context),
-            () -> reports.ask(idle.isEmpty() ? Set.of() : context.image().brokers().keySet(), idle))
-        .thenComposeAsync(
-            found ->
-                changes.start(
-                    new MetadataChange<>(
-                        BrokerServiceGrpc.getReportDamageMethod(),
-                        request,
-                        image -> decide(image, request, found),
-                        false,
-                        false,
-                        DamagedReplicas::answer,
-                        (image, answer) -> true)),
-            Context.current().fixedContextExecutor(Runnable::run));
+    Set<Integer> brokers = context.image().brokers().keySet();
+    List<Long> raftGroups =
+        request.getReplicasList().stream().map(LostReplica::getGroupId).distinct().toList();
+    CompletableFuture<List<Long>> proof =
+        request.getProven() || raftGroups.isEmpty()
+            ? CompletableFuture.completedFuture(raftGroups)
+            : proofs
+                .computeIfAbsent(
+                    ReplicaId.broker(request.getReplicas(0).getReplicaId()),
+                    broker -> new CopyProofs(context, forwarder, broker))
+                .advance(raftGroups, brokers)
+                .thenApply(CopyProofs.Progress::proven);
+    // The timer leaves the caller's gRPC context: these questions are the leader's own. A Raft
+    // group
+    // without a proof gets no reports, so its replica is kept.
+    return Async.inCall(
+        proof.thenComposeAsync(
+            proven -> reports.ask(proven.isEmpty() ? Set.of() : brokers, proven),
+            Async.timer(context)),
+        found ->
+            changes.start(
+                new MetadataChange<>(
+                    BrokerServiceGrpc.getReportDamageMethod(),
+                    request,
+                    image -> decide(image, request, found),
+                    false,
+                    false,
+                    DamagedReplicas::answer,
+                    (image, answer) -> true)));
   }
 
   private static ReportDamageResponse answer(
@@ -88,64 +97,36 @@ final class DamagedReplicas {
     for (LostReplica replica : request.getReplicasList()) {
       int broker = ReplicaId.broker(replica.getReplicaId());
       PartitionOfTopic placed = image.partitionOf(replica.getGroupId());
+      OtherCopies others = new OtherCopies(replica.getGroupId(), broker, found.byBroker());
+      boolean isSpare = !others.witnesses().isEmpty();
       if (replica.getGroupId() == MetadataImage.METADATA_GROUP) {
         Decision<Ok> enabled = Features.check(Feature.METADATA_REBUILDS, image);
         if (enabled.isRefused()) {
           return Decision.refuse(enabled.error());
         }
         BrokerImage known = image.brokers().get(broker);
-        if (known != null
-            && known.incarnation().equals(request.getIncarnation())
-            && haveMajority(replica, found)) {
+        if (known != null && known.incarnation().equals(request.getIncarnation()) && isSpare) {
           int current = ReplicaId.of(broker, image.metadataGroup().lifeOf(broker));
           lost.addReplicas(replica.toBuilder().setReplicaId(current));
         }
       } else if (placed != null
           && placed.partition().target().contains(replica.getReplicaId())
-          && (replica.getIsVoting()
-              ? canRemove(placed, replica.getReplicaId())
-              : haveMajority(replica, found))) {
+          && isSpare
+          // A voter stays until its Raft group has removed it. A repair may have started one
+          // meanwhile.
+          && (replica.getIsVoting() ? placed.partition().isSettled() : !others.isOwnVoting())) {
         lost.addReplicas(replica);
       }
     }
     if (lost.getReplicasCount() == 0) {
       BrokerError kept =
           ClusterErrors.quorumAtRisk(
-              "The damaged replicas are kept: the other replicas have no majority without"
-                  + " them",
+              "The damaged replicas are kept until the others have a majority, and have read all their data",
               "replicas",
               request.getReplicasCount());
       return Decision.refuse(kept);
     }
     return Decision.accept(
         MetadataCommand.newBuilder().setTimeMs(context.wallMillis()).setLoseReplicas(lost).build());
-  }
-
-  /**
-   * The broker discards this replica at once, so the other replicas must have shown themselves. One
-   * that does not vote may also rely on damaged voters, which in turn wait for it.
-   */
-  private static boolean haveMajority(LostReplica replica, ReplicaReports.Reports found) {
-    Map<Integer, Map<Long, ReplicaReport>> others = new TreeMap<>(found.byBroker());
-    others.remove(ReplicaId.broker(replica.getReplicaId()));
-    long raftGroupId = replica.getGroupId();
-    ReplicaReport own = found.of(ReplicaId.broker(replica.getReplicaId()), raftGroupId);
-    return DiskNeed.hasMajority(raftGroupId, others)
-        || (own != null && !DiskNeed.votes(own) && DiskNeed.hasIntactLeader(raftGroupId, others));
-  }
-
-  /** A voting replica stays until its Raft group has removed it. */
-  private boolean canRemove(PartitionOfTopic placed, int replicaId) {
-    int leader = router.leaderOf(placed.partition().raftGroupId()).brokerId();
-    int others = 0;
-    for (int other : placed.partition().target()) {
-      boolean isThere = context.isReachable(ReplicaId.broker(other));
-      others += other != replicaId && isThere ? 1 : 0;
-    }
-    return placed.partition().isSettled()
-        && leader != 0
-        && leader != ReplicaId.broker(replicaId)
-        && context.isReachable(leader)
-        && others * 2 > placed.partition().target().size();
   }
 }

@@ -46,7 +46,7 @@ final class DiskRedundancyCheck {
   @Nullable DiskNeed needOf(int brokerId, String asker) {
     MetadataImage image = context.image();
     if (!image.brokers().containsKey(brokerId)) {
-      return new DiskNeed("", List.of());
+      return new DiskNeed("", List.of(), List.of());
     }
     Result last =
         results.computeIfPresent(

@@ -112,6 +112,11 @@ public interface LogStore extends AutoCloseable {
    */
   List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes);
 
+  /** The extent of a log, also of one that was restored as damaged; empty if it is not known. */
+  default Optional<LogExtent> extent(long groupId) {
+    return Optional.empty();
+  }
+
   /** Reads the same entries, with their payloads in the caller's memory. */
   default List<Entry> read(
       long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers buffers) {

@@ -2,39 +2,41 @@
 package dev.almadia.broker.cluster.core;
 
 import dev.almadia.broker.cluster.core.health.Obstacles;
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.FormerDisk;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.ReplicaReport;
-import dev.almadia.raft.core.config.GroupConfig;
-import dev.almadia.raft.core.config.GroupConfigCodec;
-import dev.almadia.raft.core.config.ReplicaId;
-import dev.almadia.v1.ReplicaRole;
-import java.util.ArrayList;
+import dev.almadia.v1.ErrorReason;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
- * What the cluster needs a broker's disk for: the Raft groups without a majority of intact replicas
- * on the other brokers. A majority has every committed entry, so the other Raft groups lose nothing
- * with that disk. A broker that has not answered counts as having nothing. Pure.
+ * What the cluster needs a broker's disk for: the Raft groups whose other replicas have no
+ * majority, or no log without known damage. A majority has every committed entry. Pure.
  *
  * @param neededFor the end of a sentence; empty if the disk is not needed
  * @param silent brokers that did not answer, and hold replicas of those Raft groups
  */
-public record DiskNeed(String neededFor, List<Integer> silent) {
+public record DiskNeed(String neededFor, List<Integer> silent, List<Long> raftGroups) {
+  /** What a disk is needed for until the other copies have been read. Brokers compare this text. */
+  public static final String BEING_READ = "the time in which the other brokers read their copies";
+
   public DiskNeed {
     silent = List.copyOf(silent);
+    raftGroups = List.copyOf(raftGroups);
   }
 
   /**
@@ -44,28 +46,41 @@ public record DiskNeed(String neededFor, List<Integer> silent) {
    */
   public static DiskNeed of(
       MetadataImage image, int brokerId, Map<Integer, Map<Long, ReplicaReport>> reports) {
-    Map<Integer, Map<Long, ReplicaReport>> others = new TreeMap<>(reports);
-    others.remove(brokerId);
+    List<Long> needing =
+        raftGroupsOn(image, brokerId).stream()
+            .filter(id -> !new OtherCopies(id, brokerId, reports).suffice())
+            .toList();
     Set<Integer> holders = new TreeSet<>();
-    List<PartitionOfTopic> needing = new ArrayList<>();
-    for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
-      if (placed.partition().touches(brokerId)
-          && !hasMajority(placed.partition().raftGroupId(), others)) {
-        needing.add(placed);
-        holders.addAll(PartitionImage.brokersOf(placed.partition().present()));
-      }
-    }
-    String neededFor = nameOf(needing);
-    if (!hasMajority(MetadataImage.METADATA_GROUP, others)) {
-      neededFor = "the metadata, which has no majority without it";
-      holders.addAll(image.metadataGroup().voterBrokers());
+    for (long raftGroupId : needing) {
+      PartitionOfTopic placed = image.partitionOf(raftGroupId);
+      holders.addAll(
+          placed == null
+              ? image.metadataGroup().voterBrokers()
+              : PartitionImage.brokersOf(placed.partition().present()));
     }
     holders.remove(brokerId);
-    holders.removeAll(others.keySet());
-    return new DiskNeed(neededFor, List.copyOf(holders));
+    holders.removeAll(reports.keySet());
+    return new DiskNeed(nameOf(image, needing), List.copyOf(holders), needing);
   }
 
-  private static String nameOf(List<PartitionOfTopic> partitions) {
+  /** The Raft groups that may have a replica on a broker, ascending. */
+  public static List<Long> raftGroupsOn(MetadataImage image, int brokerId) {
+    return Stream.concat(
+            Stream.of(MetadataImage.METADATA_GROUP),
+            image.partitionsByRaftGroup().values().stream()
+                .map(PartitionOfTopic::partition)
+                .filter(partition -> partition.touches(brokerId))
+                .map(PartitionImage::raftGroupId))
+        .toList();
+  }
+
+  /** Names the Raft groups that need a disk; empty if there are none. */
+  public static String nameOf(MetadataImage image, List<Long> raftGroups) {
+    if (raftGroups.contains(MetadataImage.METADATA_GROUP)) {
+      return "the metadata, which has no majority without it";
+    }
+    List<PartitionOfTopic> partitions =
+        raftGroups.stream().map(image::partitionOf).filter(Objects::nonNull).toList();
     // An operator knows the users' topics better.
     return partitions.stream()
         .min(Comparator.comparing(placed -> TopicNames.isInternal(placed.topic().name())))
@@ -81,68 +96,37 @@ public record DiskNeed(String neededFor, List<Integer> silent) {
         .orElse("");
   }
 
-  /** Whether intact replicas are a majority. The one with the newest log knows the members. */
-  public static boolean hasMajority(
-      long raftGroupId, Map<Integer, Map<Long, ReplicaReport>> reports) {
-    Set<Integer> intact = new TreeSet<>();
-    List<ReplicaReport> seen = new ArrayList<>();
-    reports.forEach(
-        (broker, held) -> {
-          ReplicaReport report = held.get(raftGroupId);
-          if (report != null && report.getProblem().isEmpty() && !report.getConfig().isEmpty()) {
-            intact.add(ReplicaId.of(broker, report.getLife()));
-            seen.add(report);
-          }
-        });
-    return seen.stream()
-        .sorted(
-            Comparator.comparingLong(ReplicaReport::getLastTerm)
-                .thenComparingLong(ReplicaReport::getLastIndex)
-                .reversed())
-        .map(report -> GroupConfigCodec.decode(report.getConfig().toByteArray()))
-        .filter(config -> !config.voters().isEmpty())
-        .findFirst()
-        .filter(config -> isQuorum(config, intact))
-        .isPresent();
-  }
-
   /**
-   * Whether an intact replica leads, and the replicas that vote are a majority. That leader has
-   * every committed entry, even if some of its voters are damaged.
+   * Refuses a former disk on another machine, unless it has a replica that is needed. Otherwise a
+   * replaced machine would take the broker's id whenever its successor restarts.
+   *
+   * @param isMember whether the metadata group still has the replica of that disk
+   * @param successor the internal address of the machine with the registered disk
    */
-  public static boolean hasIntactLeader(
-      long raftGroupId, Map<Integer, Map<Long, ReplicaReport>> reports) {
-    Map<Integer, ReplicaReport> voting = new TreeMap<>();
-    reports.forEach(
-        (broker, held) -> {
-          ReplicaReport report = held.get(raftGroupId);
-          if (report != null && votes(report)) {
-            voting.put(ReplicaId.of(broker, report.getLife()), report);
-          }
-        });
-    long term = voting.values().stream().mapToLong(ReplicaReport::getTerm).max().orElse(0);
-    return voting.values().stream()
-        .filter(
-            one ->
-                one.getRole() == ReplicaRole.REPLICA_ROLE_LEADER
-                    && one.getTerm() == term
-                    && one.getProblem().isEmpty())
-        .map(one -> GroupConfigCodec.decode(one.getConfig().toByteArray()))
-        .anyMatch(config -> isQuorum(config, voting.keySet()));
-  }
-
-  /** Whether the replica runs and takes part in its Raft group, damaged or not. */
-  public static boolean votes(ReplicaReport report) {
-    return !report.getConfig().isEmpty() && !report.getHeld() && !report.getNewerVersion();
-  }
-
-  private static boolean isQuorum(GroupConfig config, Set<Integer> there) {
-    return isMajority(config.voters(), there)
-        && (!config.isJoint() || isMajority(config.outgoing(), there));
-  }
-
-  private static boolean isMajority(List<Integer> voters, Set<Integer> intact) {
-    return voters.stream().filter(intact::contains).count() * 2 > voters.size();
+  public Decision<Ok> checkReturn(FormerDisk disk, boolean isMember, String successor) {
+    if (raftGroups.stream()
+        .anyMatch(
+            id ->
+                id == MetadataImage.METADATA_GROUP ? isMember : disk.replicas().containsKey(id))) {
+      return Decision.ok();
+    }
+    return Decision.refuse(
+        BrokerError.of(
+                ErrorReason.ERROR_REASON_BROKER_ID_IN_USE,
+                "Broker id "
+                    + disk.brokerId()
+                    + " has passed to the machine at "
+                    + successor
+                    + ", and no partition needs the replaced disk",
+                "broker_id",
+                disk.brokerId(),
+                "endpoint",
+                successor)
+            .with(
+                Obstacles.HINT,
+                "stop the replaced machine, and start the one at "
+                    + successor
+                    + "; to use the replaced machine instead, give it an empty data directory"));
   }
 
   /** Refuses another disk of the broker while its last one is needed. */

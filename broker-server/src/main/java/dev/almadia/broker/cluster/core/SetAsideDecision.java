@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a broker whose store does not open may set its data aside and start empty. That
- * needs the metadata leader's word that every Raft group has a majority elsewhere, given several
- * times in a row. Pure; one thread.
+ * needs the metadata leader's word that every Raft group has a majority and a readable copy
+ * elsewhere, given several times in a row. Pure; one thread.
  */
 public final class SetAsideDecision {
   /** A disk that has left so many folders is not trusted with another copy. */
@@ -29,6 +29,8 @@ public final class SetAsideDecision {
   private final int turnsMin;
   private final SortedMap<Integer, String> addresses = new TreeMap<>();
   private int spareTurns;
+  private boolean isBeingRead;
+  private String forbidden = "";
   private String advice;
 
   /**
@@ -53,21 +55,25 @@ public final class SetAsideDecision {
    * @param holdsObjectStore whether the object store lies in the directory
    */
   public String checkDirectory(long bytes, long freeBytes, int folders, boolean holdsObjectStore) {
-    String orRepair = "; to see what can be kept instead: " + repair;
+    String first = "; to keep what is intact and copy the rest: " + repair;
     if (holdsObjectStore) {
-      return "the object store lies in this directory, so it is not set aside" + orRepair;
+      forbidden = "the object store lies in this directory, so it is not set aside" + first;
+    } else if (folders >= FOLDERS_MAX) {
+      forbidden =
+          "it has "
+              + folders
+              + " set-aside folders already"
+              + first
+              + "; or replace the disk, or delete those folders and start again";
+    } else if (freeBytes < bytes) {
+      forbidden =
+          "it is not set aside, because a disk that is more than half full has no room for a second copy"
+              + first
+              + "; or move the directory away, and start the broker with an empty one";
+    } else {
+      forbidden = "";
     }
-    if (folders >= FOLDERS_MAX) {
-      return "the other brokers have all its data, but it has "
-          + folders
-          + " set-aside folders already: replace the disk, or delete them and start again"
-          + orRepair;
-    }
-    return freeBytes >= bytes
-        ? ""
-        : "the other brokers have all its data, but the disk has no room for a second copy: move"
-            + " the directory away, and start the broker with an empty one"
-            + orRepair;
+    return forbidden;
   }
 
   /** Takes the answers to one round of questions. */
@@ -83,8 +89,14 @@ public final class SetAsideDecision {
     String neededFor = BootstrapRules.neededFor(answers);
     boolean isGivenUp = answers.stream().anyMatch(AskClusterResponse::getDecommissioned);
     spareTurns = "".equals(neededFor) && !isGivenUp ? spareTurns + 1 : 0;
+    isBeingRead = DiskNeed.BEING_READ.equals(neededFor) && !isGivenUp;
     if (isGivenUp) {
       advice = "the cluster has given this disk up: stop the broker, or give it an empty directory";
+    } else if (isBeingRead) {
+      advice =
+          forbidden.isEmpty()
+              ? "wait while the other brokers read their copies of its data"
+              : forbidden;
     } else if (spareTurns == 0) {
       advice = adviceFor(neededFor, answers);
     } else {
@@ -111,9 +123,11 @@ public final class SetAsideDecision {
     return List.copyOf(addresses.values());
   }
 
-  /** Whether the last answer allows it, so that asking on is worth the time. */
+  /**
+   * Whether the last answer allows it or a proof is under way, so that asking on is worth the time.
+   */
   public boolean isLikely() {
-    return spareTurns > 0;
+    return spareTurns > 0 || (isBeingRead && forbidden.isEmpty());
   }
 
   public boolean maySetAside() {

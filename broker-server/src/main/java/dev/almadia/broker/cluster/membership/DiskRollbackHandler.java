@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.membership;
 
+import dev.almadia.broker.cluster.core.DiskNeed;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.raft.store.StoreSpace;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,9 @@ public final class DiskRollbackHandler {
   }
 
   private static String obstacle(String neededFor, StoreSpace space) {
+    if (neededFor.equals(DiskNeed.BEING_READ)) {
+      return "it is rebuilt once the other brokers have read their copies of its data";
+    }
     if (!neededFor.isEmpty()) {
       return "it is kept as it is, because it is needed for "
           + neededFor

@@ -4,8 +4,8 @@ package dev.almadia.broker.cluster.membership;
 import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.core.health.RepairHints;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
@@ -22,6 +22,8 @@ import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Deadline;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
@@ -34,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * Replaces this broker's damaged or repaired replica of the metadata, and no other replica.
  *
  * <ol>
- *   <li>The metadata leader gives it a new life, if the other voters have a majority without it.
+ *   <li>The metadata leader gives it a new life, once {@link CopyProofs} shows that nothing is
+ *       lost.
  *   <li>The broker notes that life and restarts, so that nothing keeps the old image.
  *   <li>The start destroys the old replica and opens the new one, which copies the log.
  * </ol>
@@ -49,6 +52,8 @@ public final class MetadataRebuild {
 
   private final ControlContext context;
   private final Parts parts;
+  private final RebuildNeeds needs;
+  private final CopyProofs proofs;
   private Deadline pause;
   private @Nullable CompletableFuture<?> call;
   private boolean isRestarting;
@@ -79,6 +84,8 @@ public final class MetadataRebuild {
   public MetadataRebuild(ControlContext context, Parts parts) {
     this.context = context;
     this.parts = parts;
+    this.needs = new RebuildNeeds(context);
+    this.proofs = new CopyProofs(context, parts.forwarder(), context.brokerId());
     this.pause = context.deadlineAfter(0);
   }
 
@@ -147,18 +154,23 @@ public final class MetadataRebuild {
       restart(next);
       return;
     }
-    GroupView view = context.raft().view(GROUP);
-    if (!pause.isExpired()
-        || !isNeeded(view, life)
-        || parts.note().isRebuiltTooOften(context.machineMillis())) {
+    if (!pause.isExpired()) {
       return;
     }
-    if (view != null && view.role() == Role.LEADER) {
+    GroupView view = context.raft().view(GROUP);
+    if (!isNeeded(view, life) || parts.note().isRebuiltTooOften(context.machineMillis())) {
+      proofs.reset();
+    } else if (leader != 0
+        && leader != context.brokerId()
+        && (view == null || view.role() != Role.LEADER)) {
       pause = context.deadlineAfter(PAUSE_MS);
-      handOver(view);
-    } else if (leader != 0 && leader != context.brokerId()) {
-      pause = context.deadlineAfter(PAUSE_MS);
-      ask(leader);
+      Set<Integer> brokers = new TreeSet<>(List.of(leader, context.brokerId()));
+      brokers.addAll(context.image().metadataGroup().voterBrokers());
+      call =
+          Async.watched(
+              proofs
+                  .advance(List.of(GROUP), brokers)
+                  .thenCompose(progress -> ask(leader, progress)));
     }
   }
 
@@ -167,8 +179,10 @@ public final class MetadataRebuild {
    * late report has ended its life. It may get no more entries then, so the leader's word counts.
    */
   private boolean isNeeded(@Nullable GroupView view, int life) {
-    if (problem() != null) {
-      return !context.raft().isNewer(GROUP);
+    boolean hasProblem = problem() != null;
+    boolean isDue = needs.due(hasProblem ? List.of(GROUP) : List.of()).contains(GROUP);
+    if (hasProblem || isDue) {
+      return isDue;
     }
     MetadataImage image = context.image();
     int known =
@@ -178,41 +192,36 @@ public final class MetadataRebuild {
         && !image.wasGivenUp(context.brokerId(), context.identity().incarnation());
   }
 
-  private void handOver(GroupView view) {
-    List<Integer> others =
-        PartitionImage.brokersOf(view.config().voters()).stream()
-            .filter(broker -> broker != context.brokerId() && context.isReachable(broker))
-            .toList();
-    if (!others.isEmpty()) {
-      context.raft().transferLeadership(GROUP, others.get(context.random(others.size())));
+  private CompletableFuture<ReportDamageResponse> ask(int leader, CopyProofs.Progress progress) {
+    if (!progress.needed().isEmpty()) {
+      refused(
+          ClusterErrors.quorumAtRisk(
+              "the other voters have no intact majority without it", "metadata", 1));
     }
-  }
-
-  private void ask(int leader) {
-    call =
-        Async.watched(
-            parts
-                .forwarder()
-                .unary(
-                    Forwarder.Destination.of(leader),
-                    BrokerServiceGrpc.getReportDamageMethod(),
-                    ReportDamageRequest.newBuilder()
-                        .setIncarnation(context.identity().incarnation())
-                        .addReplicas(
-                            LostReplica.newBuilder()
-                                .setGroupId(GROUP)
-                                .setReplicaId(context.brokerId()))
-                        .build(),
-                    Forwarder.Effect.WRITE,
-                    context.deadlineAfter(CALL_MS))
-                .whenComplete(
-                    (answer, thrown) -> {
-                      if (thrown != null) {
-                        refused(Statuses.errorOf(thrown));
-                      } else if (answer.getMetadataLife() > 0) {
-                        granted = answer;
-                      }
-                    }));
+    if (progress.proven().isEmpty()) {
+      return CompletableFuture.completedFuture(ReportDamageResponse.getDefaultInstance());
+    }
+    return parts
+        .forwarder()
+        .unary(
+            Forwarder.Destination.of(leader),
+            BrokerServiceGrpc.getReportDamageMethod(),
+            ReportDamageRequest.newBuilder()
+                .setProven(true)
+                .setIncarnation(context.identity().incarnation())
+                .addReplicas(
+                    LostReplica.newBuilder().setGroupId(GROUP).setReplicaId(context.brokerId()))
+                .build(),
+            Forwarder.Effect.WRITE,
+            context.deadlineAfter(CALL_MS))
+        .whenComplete(
+            (answer, thrown) -> {
+              if (thrown != null) {
+                refused(Statuses.errorOf(thrown));
+              } else if (answer.getMetadataLife() > 0) {
+                granted = answer;
+              }
+            });
   }
 
   private void refused(@Nullable BrokerError error) {

@@ -17,11 +17,16 @@ import dev.almadia.internal.v1.SettleGroups;
 import dev.almadia.internal.v1.SettleReplicasRequest;
 import dev.almadia.internal.v1.SettledGroup;
 import dev.almadia.raft.core.config.MemberTarget;
+import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reports to the metadata leader which Raft groups led here have reached their target members, so
@@ -29,12 +34,16 @@ import org.jspecify.annotations.Nullable;
  * a lost message does no harm. Timer thread only.
  */
 public final class MoveCompletionReports {
+  private static final Logger LOG = LoggerFactory.getLogger(MoveCompletionReports.class);
   private static final long CALL_MS = 3000;
   private static final int GROUPS_MAX = 1000;
 
   private final ControlContext context;
   private final Router router;
   private final Forwarder forwarder;
+  private final CopyProofs proofs;
+  private CompletableFuture<?> proof = CompletableFuture.completedFuture(null);
+  private List<Long> kept = List.of();
   private long seenRevision;
   private List<Long> unsettled = List.of();
   private @Nullable CompletableFuture<?> call;
@@ -43,6 +52,7 @@ public final class MoveCompletionReports {
     this.context = context;
     this.router = router;
     this.forwarder = forwarder;
+    this.proofs = new CopyProofs(context, forwarder, 0);
   }
 
   public void turn() {
@@ -56,15 +66,62 @@ public final class MoveCompletionReports {
       unsettled = unsettledIn(image);
     }
     List<SettledGroup> settled = new ArrayList<>();
+    Map<Long, SettledGroup> doubted = new TreeMap<>();
     for (long raftGroupId : unsettled) {
       SettledGroup report = settled.size() < GROUPS_MAX ? reportOf(image, raftGroupId) : null;
-      if (report != null) {
+      if (report != null && mayNeedLeaving(image, raftGroupId)) {
+        doubted.put(raftGroupId, report);
+      } else if (report != null) {
         settled.add(report);
       }
     }
     if (!settled.isEmpty()) {
       tell(settled);
     }
+    if (proof.isDone()) {
+      prove(image, doubted);
+    }
+  }
+
+  /**
+   * Settling destroys the replicas that have left. If this leader is damaged, one of them may have
+   * the only intact copy. Raft itself removes no voter until those that stay have all segments.
+   */
+  private boolean mayNeedLeaving(MetadataImage image, long raftGroupId) {
+    PartitionOfTopic placed = image.partitionOf(raftGroupId);
+    return placed != null
+        && (!context.raft().damage(raftGroupId).isEmpty()
+            || context.raft().problem(raftGroupId) != null)
+        && placed.partition().leaving().stream()
+            .anyMatch(id -> placed.partition().replicaOn(ReplicaId.broker(id)) == id);
+  }
+
+  private void prove(MetadataImage image, Map<Long, SettledGroup> doubted) {
+    if (doubted.isEmpty()) {
+      proofs.reset();
+      kept = List.of();
+      return;
+    }
+    proof =
+        Async.watched(
+            proofs
+                .advance(List.copyOf(doubted.keySet()), image.brokers().keySet())
+                .thenAccept(
+                    progress -> {
+                      if (!kept.containsAll(progress.needed())) {
+                        LOG.warn(
+                            "keeping the old replicas of Raft groups {}, because none of those that stay is intact",
+                            progress.needed());
+                      }
+                      kept = progress.needed();
+                      if (!progress.proven().isEmpty()) {
+                        tell(
+                            progress.proven().stream()
+                                .limit(GROUPS_MAX)
+                                .map(doubted::get)
+                                .toList());
+                      }
+                    }));
   }
 
   private static List<Long> unsettledIn(MetadataImage image) {

@@ -8,20 +8,27 @@ import dev.almadia.broker.cluster.core.health.Obstacles;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Images;
+import dev.almadia.broker.metadata.core.FormerDisk;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.internal.v1.ReplicaReport;
+import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.ReplicaId;
-import dev.almadia.v1.ReplicaRole;
+import dev.almadia.v1.DamagedRange;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiPredicate;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class DiskNeedTest {
   private static final long GROUP = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
   private static final GroupConfig THREE = GroupConfig.ofVoters(List.of(1, 2, 3));
+  private static final ReplicaReport INTACT = replica(0, 9, THREE);
+  private static final ReplicaReport DAMAGED =
+      INTACT.toBuilder().addDamage(DamagedRange.newBuilder().setFirstIndex(4)).build();
+  private static final ReplicaReport HELD =
+      INTACT.toBuilder().setProblem("repaired").setHeld(true).build();
 
   private final MetadataImage image = Images.with(Images.formed(3), "t", 1, 3);
 
@@ -62,18 +69,42 @@ class DiskNeedTest {
   }
 
   @Test
-  void anIntactLeaderCountsWithDamagedVotersButNotWithHeldOrLaterOnes() {
-    ReplicaReport leader =
-        replica(0, 9, THREE).toBuilder().setRole(ReplicaRole.REPLICA_ROLE_LEADER).build();
-    ReplicaReport damaged = replica(0, 9, THREE).toBuilder().setProblem("a hole").build();
-    BiPredicate<ReplicaReport, ReplicaReport> leads =
-        (first, second) -> DiskNeed.hasIntactLeader(GROUP, Map.of(1, held(first), 2, held(second)));
+  void aWitnessCountsWithDamagedVotersButNotWithHeldOnes() {
+    assertThat(witnesses(GROUP, INTACT, DAMAGED, DAMAGED)).containsExactly(1);
+    assertThat(witnesses(GROUP, INTACT, HELD, DAMAGED)).isEmpty();
+  }
 
-    assertThat(leads.test(leader, damaged)).isTrue();
-    assertThat(leads.test(leader, damaged.toBuilder().setHeld(true).build())).isFalse();
-    assertThat(leads.test(leader, damaged.toBuilder().setTerm(1).build())).isFalse();
-    assertThat(leads.test(leader.toBuilder().setProblem("a hole").build(), replica(0, 9, THREE)))
-        .isFalse();
+  @Test
+  void damagedReplicasDoNotVouchForEachOther() {
+    ReplicaReport lacking =
+        INTACT.toBuilder().setSegments(SegmentReport.newBuilder().setMissing(1)).build();
+
+    assertThat(witnesses(GROUP, lacking, DAMAGED, DAMAGED)).isEmpty();
+    assertThat(need(DAMAGED, DAMAGED).neededFor()).isEqualTo("partition 0 of t");
+  }
+
+  @Test
+  void twoDamagedVotersOfTheMetadataDoNotRelyOnEachOthersVotes() {
+    assertThat(witnesses(MetadataImage.METADATA_GROUP, INTACT, DAMAGED, DAMAGED)).isEmpty();
+    assertThat(witnesses(MetadataImage.METADATA_GROUP, INTACT, DAMAGED, HELD)).containsExactly(1);
+  }
+
+  @Test
+  void aReplacedMachineReturnsOnlyWithAReplicaThatIsNeeded() {
+    FormerDisk spent = new FormerDisk(3, "old", new TreeMap<>(Map.of(0L, 3)));
+    FormerDisk holding = new FormerDisk(3, "old", new TreeMap<>(Map.of(0L, 3, GROUP, 3)));
+
+    assertThat(need(INTACT, HELD).checkReturn(holding, false, "new:1").isRefused()).isFalse();
+    assertThat(need(INTACT, INTACT).checkReturn(holding, true, "new:1").isRefused()).isTrue();
+    assertThat(need(INTACT, HELD).checkReturn(spent, true, "new:1").error().message())
+        .contains("new:1");
+  }
+
+  private static List<Integer> witnesses(
+      long id, ReplicaReport first, ReplicaReport second, ReplicaReport own) {
+    return new OtherCopies(
+            id, 3, Map.of(1, Map.of(id, first), 2, Map.of(id, second), 3, Map.of(id, own)))
+        .witnesses();
   }
 
   @Test

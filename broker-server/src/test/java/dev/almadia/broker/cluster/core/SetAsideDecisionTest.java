@@ -47,6 +47,17 @@ class SetAsideDecisionTest {
   }
 
   @Test
+  void aBrokerWaitsForTheProofUnlessItsDiskIsTooFull() {
+    assertThat(hearTwice(answer(1).setNeededFor(DiskNeed.BEING_READ))).isFalse();
+    assertThat(decision.isLikely()).isTrue();
+
+    assertThat(decision.checkDirectory(10, 9, 0, false)).isNotEmpty();
+    assertThat(hearTwice(answer(1).setNeededFor(DiskNeed.BEING_READ))).isFalse();
+    assertThat(decision.isLikely()).isFalse();
+    assertThat(decision.advice()).contains("more than half full", "almadia repair --data /data");
+  }
+
+  @Test
   void aDiskThatWasGivenUpDoesNotComeBackEmpty() {
     assertThat(hearTwice(answer(1).setNeededFor("").setDecommissioned(true))).isFalse();
   }
