@@ -9,6 +9,7 @@ import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -59,13 +60,78 @@ final class EntryReader {
                 ? decode(rows.valueOf(index), groupId, index, into)
                 : load(groupId, row.header(), row.place(), into);
         // The headers are one snapshot. The other rows are a later one, perhaps after a truncation.
-        if (entry.term() != row.header().term()) {
-          throw StoreErrors.corrupt(groupId, index, "entry and header have different terms");
-        }
-        entries.add(entry);
+        entries.add(matching(groupId, row.header(), entry));
       }
       return entries;
     }
+  }
+
+  /** The removal of a damaged table file can uncover the row of an entry that was replaced. */
+  private static Entry matching(long groupId, EntryHeader header, Entry entry) {
+    if (!entry.header().equals(header)) {
+      throw StoreErrors.corrupt(
+          groupId, header.index(), "entry and header have different terms or checksums");
+    }
+    return entry;
+  }
+
+  /**
+   * Reads entry by entry, and ends before the first unreadable one. No round may remove rows
+   * meanwhile.
+   */
+  List<Entry> readPrefix(
+      long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers into) {
+    List<Entry> entries = new ArrayList<>();
+    long costBytes = 0;
+    try {
+      for (long index = fromIndex; index <= toIndex; index++) {
+        HeaderTable.Row row = HeaderTable.one(files, groupId, index);
+        costBytes += Entry.costBytes(row.header().payloadBytes());
+        if (costBytes > maxBytes && !entries.isEmpty()) {
+          break;
+        }
+        entries.add(
+            row.place() == null
+                ? lookUp(groupId, row.header(), into)
+                : load(groupId, row.header(), row.place(), into));
+      }
+    } catch (StoreException e) {
+      if (entries.isEmpty()) {
+        throw e;
+      }
+    }
+    return entries;
+  }
+
+  private Entry lookUp(long groupId, EntryHeader header, ReadBuffers into) {
+    long index = header.index();
+    try {
+      byte[] row = files.get(files.logOf(groupId), Keys.entry(groupId, index));
+      if (row == null) {
+        throw StoreErrors.corrupt(groupId, index, "entry is missing");
+      }
+      return matching(groupId, header, decode(ByteBuffer.wrap(row), groupId, index, into));
+    } catch (RocksDBException e) {
+      throw StoreErrors.reading(groupId, index, e);
+    }
+  }
+
+  /** Checks an entry, and takes a large payload from the device. Returns the entry's cost. */
+  long check(long groupId, HeaderTable.Row row) {
+    EntryHeader header = row.header();
+    JournalPlace place = row.place();
+    if (place == null) {
+      return lookUp(groupId, header, ReadBuffers.NEW).costBytes();
+    }
+    return checked(
+            groupId,
+            header,
+            place,
+            () ->
+                files
+                    .payloads()
+                    .readUncached(groupId, header.index(), place, header.payloadBytes()))
+        .costBytes();
   }
 
   /** Reads a group's rows of log in ascending order. It opens nothing until one is needed. */
@@ -120,27 +186,15 @@ final class EntryReader {
   }
 
   /**
-   * Whether the group's entries end where they should. Seeks forwards, which reads one entry;
+   * Whether a readable row follows this entry. Seeks forwards, which reads at most one entry;
    * {@link #lastIndex} seeks backwards, which reads one of every new file.
-   *
-   * @param prevIndex before the first entry; what lies up to here does not matter
-   * @param lastIndex the last entry, or {@code prevIndex} where there is none
    */
-  boolean endsAt(long groupId, long prevIndex, long lastIndex) {
+  boolean hasRowAfter(long groupId, long index) {
     try (Slice bound = new Slice(Keys.entry(groupId, Long.MAX_VALUE));
         ReadOptions options = upTo(bound);
         RocksIterator rows = files.db().newIterator(files.log(groupId), options)) {
-      boolean hasEntries = lastIndex > prevIndex;
-      rows.seek(Keys.entry(groupId, hasEntries ? lastIndex : prevIndex + 1));
-      if (hasEntries) {
-        if (!rows.isValid() || Keys.indexOfEntry(rows.key()) != lastIndex) {
-          checkStatus(rows, groupId, lastIndex);
-          return false;
-        }
-        rows.next();
-      }
-      checkStatus(rows, groupId, lastIndex);
-      return !rows.isValid();
+      rows.seek(Keys.entry(groupId, index + 1));
+      return rows.isValid();
     }
   }
 
@@ -159,7 +213,7 @@ final class EntryReader {
   }
 
   /** The next row must be this entry's. */
-  private static void checkPlace(RocksIterator rows, long groupId, long index) {
+  private void checkPlace(RocksIterator rows, long groupId, long index) {
     if (!rows.isValid()) {
       checkStatus(rows, groupId, index);
       throw StoreErrors.corrupt(groupId, index, "entry is missing");
@@ -187,9 +241,11 @@ final class EntryReader {
 
   /** The checked entry whose payload is at this place. */
   Entry load(long groupId, EntryHeader header, JournalPlace place, ReadBuffers into) {
-    ByteBuffer payload =
-        files.payloads().read(groupId, header.index(), place, header.payloadBytes(), into);
-    return checked(groupId, header, place, payload);
+    return checked(
+        groupId,
+        header,
+        place,
+        () -> files.payloads().read(groupId, header.index(), place, header.payloadBytes(), into));
   }
 
   /** How far a check of payloads has come, and what it has read. */
@@ -207,23 +263,29 @@ final class EntryReader {
         JournalPlace place = row.place();
         bytes += HeaderCodec.ROW_BYTES;
         if (place != null && place.file() == file) {
-          int size = row.header().payloadBytes();
-          ByteBuffer payload = files.payloads().readUncached(groupId, index, place, size);
-          Entry unused = checked(groupId, row.header(), place, payload);
-          bytes += size;
+          bytes += check(groupId, row);
         }
       }
+
       return new Checked(index, bytes);
     }
   }
 
-  private Entry checked(long groupId, EntryHeader header, JournalPlace place, ByteBuffer payload) {
-    Entry entry = new Entry(header, payload);
-    if (!entry.isIntact(groupId)) {
+  private Entry checked(
+      long groupId, EntryHeader header, JournalPlace place, Supplier<ByteBuffer> payload) {
+    try {
+      Entry entry = new Entry(header, payload.get());
+      if (!entry.isIntact(groupId)) {
+        throw StoreErrors.corrupt(
+            groupId,
+            header.index(),
+            "checksum of the entry is wrong in " + files.payloads().nameOf(place));
+      }
+      return entry;
+    } catch (StoreException e) {
       files.onDamaged(place);
-      throw wrongChecksum(groupId, header.index());
+      throw e;
     }
-    return entry;
   }
 
   private static StoreException wrongChecksum(long groupId, long index) {
@@ -264,10 +326,11 @@ final class EntryReader {
     return entry;
   }
 
-  private static void checkStatus(RocksIterator rows, long groupId, long index) {
+  private void checkStatus(RocksIterator rows, long groupId, long index) {
     try {
       rows.status();
     } catch (RocksDBException e) {
+      files.damage().suspect(e);
       throw StoreErrors.reading(groupId, index, e);
     }
   }

@@ -38,6 +38,15 @@ record GroupState(
         checkpointIndex);
   }
 
+  /**
+   * For a last entry whose header is unreadable. Its term, offset and time are then only lower
+   * bounds.
+   */
+  GroupState withLastIndex(long index) {
+    return new GroupState(
+        meta, new EntryId(last.term(), index), lastNextOffset, lastTimestampMs, checkpointIndex);
+  }
+
   long firstIndex() {
     return meta.prev().index() + 1;
   }

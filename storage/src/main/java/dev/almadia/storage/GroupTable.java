@@ -37,6 +37,21 @@ final class GroupTable {
   }
 
   /**
+   * Ends a group's fault, unless a round has replaced or destroyed that replica meanwhile. Any
+   * thread.
+   */
+  boolean maybeEndFault(long groupId, GroupState former, GroupState restored) {
+    removalLock.writeLock().lock();
+    try {
+      return faults.containsKey(groupId)
+          && states.replace(groupId, former, restored)
+          && faults.remove(groupId) != null;
+    } finally {
+      removalLock.writeLock().unlock();
+    }
+  }
+
+  /**
    * Waits for the reads that hold the removal lock. They may use rows that have been replaced
    * since.
    */

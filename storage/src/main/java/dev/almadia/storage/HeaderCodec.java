@@ -93,6 +93,30 @@ final class HeaderCodec {
     return new EntryHeader(index, term, kind, nextOffset, maxTimestampMs, payloadBytes, crc);
   }
 
+  /** Whether a row of log has its payload, and both are what was written at this key. */
+  static boolean isIntactEntry(byte[] key, ByteBuffer row) {
+    int payloadBytes = row.remaining() - HEADER_BYTES;
+    return payloadBytes >= 0
+        && isIntact(
+            row.duplicate(),
+            row.slice(row.position() + HEADER_BYTES, payloadBytes),
+            Keys.groupOfEntry(key),
+            Keys.indexOfEntry(key));
+  }
+
+  /** The row of headers that belongs to a row of log; null if that is missing or damaged. */
+  static byte @Nullable [] derive(byte[] key, byte @Nullable [] logRow) {
+    if (logRow == null || !isIntactEntry(key, ByteBuffer.wrap(logRow))) {
+      return null;
+    }
+    int checksum =
+        rowChecksum(
+            ByteBuffer.wrap(logRow, 0, HEADER_BYTES),
+            Keys.groupOfEntry(key),
+            Keys.indexOfEntry(key));
+    return ByteBuffer.allocate(ROW_BYTES).put(logRow, 0, HEADER_BYTES).putInt(checksum).array();
+  }
+
   /** Whether a row of log is what was written, also if a newer version did it. */
   static boolean isIntact(ByteBuffer row, ByteBuffer payload, long groupId, long index) {
     EntryId id = new EntryId(row.getLong(), index);

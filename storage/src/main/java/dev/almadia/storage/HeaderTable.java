@@ -25,6 +25,7 @@ final class HeaderTable implements AutoCloseable {
   /** A header, and the place of its payload if that is in the journal. */
   record Row(EntryHeader header, @Nullable JournalPlace place) {}
 
+  private final RocksFiles files;
   private final long groupId;
   private final Backlog backlog;
   private final ReadOptions options;
@@ -38,6 +39,7 @@ final class HeaderTable implements AutoCloseable {
   }
 
   HeaderTable(RocksFiles files, long groupId, boolean fillsCache) {
+    this.files = files;
     this.groupId = groupId;
 
     this.options = new ReadOptions().setVerifyChecksums(true).setFillCache(fillsCache);
@@ -55,14 +57,33 @@ final class HeaderTable implements AutoCloseable {
 
   /**
    * One header of an entry that is known to be there. Looks at files until it is found; an iterator
-   * looks at all of them before it is of any use.
+   * looks at all of them, and so fails on damage that a newer row covers. An unreadable header is
+   * derived from the entry's row.
    */
   static Row one(RocksFiles files, long groupId, long index) {
-    Row row = find(files, groupId, index);
-    if (row == null) {
-      throw missing(groupId, index);
+    StoreException failure;
+    try {
+      Row row = find(files, groupId, index);
+      if (row != null) {
+        return row;
+      }
+      failure = missing(groupId, index);
+    } catch (StoreException e) {
+      failure = e;
     }
-    return row;
+    try {
+      byte[] key = Keys.entry(groupId, index);
+      byte[] derived =
+          StoreErrors.isDamage(failure)
+              ? HeaderCodec.derive(key, files.get(files.logOf(groupId), key))
+              : null;
+      if (derived != null) {
+        return decode(derived, groupId, index);
+      }
+    } catch (RocksDBException e) {
+      failure.addSuppressed(e);
+    }
+    throw failure;
   }
 
   /** Looks up one header; null if there is none. */
@@ -91,7 +112,11 @@ final class HeaderTable implements AutoCloseable {
 
   /** The header of an entry that is known to be there. */
   EntryHeader get(long index) {
-    return row(index).header();
+    try {
+      return row(index).header();
+    } catch (StoreException e) {
+      return one(files, groupId, index).header();
+    }
   }
 
   /** The row of an entry that is known to be there. Consecutive rows cost no seek. */
@@ -142,29 +167,40 @@ final class HeaderTable implements AutoCloseable {
     try {
       rows.status();
     } catch (RocksDBException e) {
+      files.damage().suspect(e);
       throw StoreErrors.reading(groupId, index, e);
     }
   }
 
   /**
    * First index from {@code low} to {@code high} whose header fulfils a condition that, once true,
-   * stays true; 0 if none does.
+   * stays true; 0 if none does. It fails only if the answer depends on an unreadable header.
    */
   long firstIndex(long low, long high, Predicate<EntryHeader> condition) {
-    if (low > high || !condition.test(get(high))) {
-      return 0;
-    }
     long below = low;
-    long found = high;
-    while (below < found) {
-      long middle = below + (found - below) / 2;
-      if (condition.test(get(middle))) {
-        found = middle;
+    long found = high + 1;
+    for (long next = high; below < found; next = below + (found - below) / 2) {
+      EntryHeader header = readableNear(next, below, found - 1);
+      if (condition.test(header)) {
+        found = header.index();
       } else {
-        below = middle + 1;
+        below = header.index() + 1;
       }
     }
-    return found;
+    return found > high ? 0 : found;
+  }
+
+  /** Tries this header, and then others at doubling distances up to both ends. */
+  private EntryHeader readableNear(long index, long low, long high) {
+    for (long step = 0; ; step = step > 0 ? -step : 1 - 2 * step) {
+      try {
+        return get(Math.max(low, Math.min(high, index + step)));
+      } catch (StoreException e) {
+        if (!StoreErrors.isDamage(e) || -step >= high - low) {
+          throw e;
+        }
+      }
+    }
   }
 
   /** Terms of the entries from {@code low} to {@code high}. */

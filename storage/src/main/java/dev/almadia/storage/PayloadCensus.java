@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
-import dev.almadia.raft.store.StoreException.Reason;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -28,12 +27,11 @@ final class PayloadCensus {
   private final Map<Long, Long> fileSizes;
   private final Map<Long, GroupState> states;
   private final Set<Long> faulty;
-  private final Map<JournalPlace, Reason> unreadable;
+
   private final Map<Long, JournalPlace> discards = new HashMap<>();
   private final Map<Long, Long> neededByFile = new HashMap<>();
   private final Map<Long, Long> neededByGroup = new HashMap<>();
   private final Map<Long, Boolean> missing = new HashMap<>();
-  private final Map<Long, Integer> harmed = new HashMap<>();
   private final Set<Long> lostFiles = new TreeSet<>();
 
   /** Files with needed payloads that cannot be moved. */
@@ -44,19 +42,16 @@ final class PayloadCensus {
    * as the one before.
    *
    * @param fileSizes the payload files, by number
-   * @param unreadable shares that could not be moved, by their start
+   * @param unreadable files with a payload that could not be moved
    */
   PayloadCensus(
-      RocksFiles files,
-      Map<Long, Long> fileSizes,
-      GroupTable groups,
-      Map<JournalPlace, Reason> unreadable)
+      RocksFiles files, Map<Long, Long> fileSizes, GroupTable groups, Set<Long> unreadable)
       throws RocksDBException {
     this.folder = files.journalFolder();
     this.fileSizes = new HashMap<>(fileSizes);
     this.states = new HashMap<>(groups.states());
     this.faulty = Set.copyOf(groups.faults().keySet());
-    this.unreadable = unreadable;
+    pinned.addAll(unreadable);
     Backlog backlog = files.backlog();
     discards.putAll(backlog.discards());
     try (ReadOptions options = new ReadOptions().setVerifyChecksums(true).setFillCache(false);
@@ -89,14 +84,13 @@ final class PayloadCensus {
     }
     neededByFile.merge(file, bytes, Long::sum);
     neededByGroup.merge(share.groupId(), bytes, Long::sum);
-    Reason failure = isMissing ? Reason.CORRUPT : unreadable.get(share.start());
-    GroupState state = states.get(share.groupId());
-    if (failure != null || state == null || faulty.contains(share.groupId())) {
+    if (!states.containsKey(share.groupId()) || faulty.contains(share.groupId())) {
       pinned.add(file);
     }
-    if (failure == Reason.CORRUPT && state != null) {
-      harmed.put(share.groupId(), state.meta().selfId());
-    }
+  }
+
+  boolean isPinned(long file) {
+    return pinned.contains(file);
   }
 
   /**
@@ -162,10 +156,5 @@ final class PayloadCensus {
   /** The missing files that a log still needs, in order. */
   Set<Long> lostFiles() {
     return lostFiles;
-  }
-
-  /** Replicas with payloads that are missing or damaged, by group. */
-  Map<Long, Integer> harmedReplicas() {
-    return harmed;
   }
 }

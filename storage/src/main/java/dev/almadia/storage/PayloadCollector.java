@@ -2,17 +2,18 @@
 package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
@@ -59,11 +60,16 @@ final class PayloadCollector implements AutoCloseable {
   private final long fileBytes;
   private final EntryReader reader;
   private final BlockingQueue<Step> steps = new ArrayBlockingQueue<>(STEPS_MAX);
-  private final Map<JournalPlace, Reason> unreadable = new ConcurrentHashMap<>();
+
+  /**
+   * By file, an entry that could not be moved. The file is tried again once that is readable or
+   * gone.
+   */
+  private final Map<Long, Damage> unreadable = new HashMap<>();
+
   private final TableFileTasks work = new TableFileTasks();
 
   private volatile Map<Long, Long> neededByGroup = Map.of();
-  private volatile Map<Long, Integer> harmed = Map.of();
   private volatile long pauseNanos;
   private volatile boolean isMoving;
   private volatile boolean isUnfinished;
@@ -126,7 +132,8 @@ final class PayloadCollector implements AutoCloseable {
     try {
       PayloadCensus census;
       try {
-        census = new PayloadCensus(files, fileSizes, groups, unreadable);
+        unreadable.values().removeIf(this::hasEnded);
+        census = new PayloadCensus(files, fileSizes, groups, unreadable.keySet());
       } finally {
         // A nearly full disk needs its space more than the processor.
         boolean isUrgent = room.freeBytes() < room.deviceBytes() / URGENT_PART;
@@ -134,11 +141,11 @@ final class PayloadCollector implements AutoCloseable {
         pauseNanos = CensusSchedule.pauseAfter(System.nanoTime() - startNanos, cpuNanos);
       }
       neededByGroup = census.neededByGroup();
-      harmed = census.harmedReplicas();
-      logLostFiles(census.lostFiles());
+      reportLostFiles(census);
       isUnfinished = !collect(census);
       hasFailed = false;
     } catch (RocksDBException | RuntimeException e) {
+      files.damage().suspect(e);
       if (!hasFailed) {
         LOG.error(
             "payload files cannot be freed: {}; if this lasts, the disk will fill up: {}",
@@ -152,15 +159,34 @@ final class PayloadCollector implements AutoCloseable {
     }
   }
 
-  private void logLostFiles(Set<Long> now) {
-    for (long file : now) {
-      if (!lostFiles.contains(file)) {
-        LOG.error(
-            "{} is missing and held records; the affected replicas are rebuilt if other brokers have them",
-            new JournalFile(files.journalFolder(), file).payloadPath());
+  private boolean hasEnded(Damage damage) {
+    GroupState state = groups.states().get(damage.groupId());
+    try {
+      return state == null
+          || !state.holds(damage.fromIndex())
+          || reader.check(
+                  damage.groupId(), HeaderTable.one(files, damage.groupId(), damage.fromIndex()))
+              > 0;
+    } catch (StoreException e) {
+      return false;
+    }
+  }
+
+  private void reportLostFiles(PayloadCensus census) throws RocksDBException {
+    for (long file : census.lostFiles()) {
+      if (lostFiles.contains(file)) {
+        continue;
+      }
+      String cause = new JournalFile(files.journalFolder(), file).payloadPath() + " is missing";
+      LOG.error("{} and held records; they are copied if other brokers have them", cause);
+      for (PayloadShare share : PayloadShare.inFile(files, file)) {
+        long fromIndex = census.firstNeededIndex(share);
+        if (fromIndex <= share.lastIndex()) {
+          files.damage().add(new Damage(share.groupId(), fromIndex, share.lastIndex(), cause));
+        }
       }
     }
-    lostFiles = now;
+    lostFiles = census.lostFiles();
   }
 
   /** Returns whether the waste is within its limit afterwards. */
@@ -168,6 +194,12 @@ final class PayloadCollector implements AutoCloseable {
     List<Long> unneeded = census.unneededFiles();
     if (!unneeded.isEmpty()) {
       submit(new Step(List.of(), unneeded));
+    }
+    for (long file : census.lostFiles()) {
+      // Its shares go once all its entries are repaired.
+      if (!census.isPinned(file)) {
+        empty(file, census);
+      }
     }
     long usualWaste = Math.max(WASTE_FILES * fileBytes, neededBytes() / WASTE_PART);
     long endNanos = System.nanoTime() + pauseNanos + RUN_NANOS_MAX;
@@ -191,10 +223,9 @@ final class PayloadCollector implements AutoCloseable {
     long bytes = 0;
     for (PayloadShare share : PayloadShare.inFile(files, file)) {
       long groupId = share.groupId();
+      long index = census.firstNeededIndex(share);
       try {
-        for (long index = census.firstNeededIndex(share);
-            index <= share.lastIndex() && !isClosed;
-            index++) {
+        for (; index <= share.lastIndex() && !isClosed; index++) {
           HeaderTable.Row row = reader.placedRow(groupId, index);
           if (row != null && row.place() != null && row.place().file() == file) {
             Entry entry = reader.load(groupId, row.header(), row.place(), ReadBuffers.NEW);
@@ -212,7 +243,8 @@ final class PayloadCollector implements AutoCloseable {
           throw e;
         }
         LOG.error("payload file {} is kept, because it cannot be read: {}", file, e.getMessage());
-        unreadable.put(share.start(), e.reason());
+        files.damage().add(groupId, e, share.lastIndex());
+        unreadable.put(file, new Damage(groupId, index, index, String.valueOf(e.getMessage())));
         return;
       }
     }
@@ -236,10 +268,6 @@ final class PayloadCollector implements AutoCloseable {
 
   long neededBytes() {
     return neededByGroup.values().stream().mapToLong(Long::longValue).sum();
-  }
-
-  Map<Long, Integer> harmedReplicas() {
-    return harmed;
   }
 
   @Override

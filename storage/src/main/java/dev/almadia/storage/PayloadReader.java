@@ -6,6 +6,7 @@ import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -54,12 +55,14 @@ final class PayloadReader implements AutoCloseable {
     } catch (NoSuchFileException e) {
       throw StoreErrors.corrupt(groupId, index, nameOf(place) + " is missing");
     } catch (IOException e) {
-      throw new StoreException(Reason.IO, "cannot read " + nameOf(place) + ": " + e, e);
+      throw new StoreException(Reason.IO, "cannot read " + nameOf(place) + ": " + e.getMessage(), e)
+          .at(index);
     }
   }
 
-  private String nameOf(JournalPlace place) {
-    return "file " + place.file() + " in " + folder;
+  String nameOf(JournalPlace place) {
+    JournalFile file = new JournalFile(folder, place.file());
+    return (Files.exists(file.path()) ? file.path() : file.payloadPath()).toString();
   }
 
   private @Nullable Path lend(JournalFile file) {

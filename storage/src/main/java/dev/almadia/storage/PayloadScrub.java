@@ -4,8 +4,6 @@ package dev.almadia.storage;
 import dev.almadia.raft.store.ScrubStep;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
@@ -14,17 +12,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks the payloads that logs need of the journal's files, share by share. A position has the
- * last file of the pass, the start of a share, and an index. One thread, except {@link
- * #harmedReplicas}.
+ * last file of the pass, the start of a share, and an index. One thread only.
  */
 final class PayloadScrub {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadScrub.class);
 
   /** What a share costs of a step, besides its payloads. */
   private static final int SHARE_BYTES = 1024;
-
-  /** Replica ids by group. */
-  private final Map<Long, Integer> harmed = new ConcurrentHashMap<>();
 
   /** A pass ends with the newest file of its start, so that it cannot chase the writer. */
   static String start(RocksFiles files) {
@@ -54,13 +48,12 @@ final class PayloadScrub {
         PayloadShare share = PayloadShare.decode(rows.key(), rows.value());
         long index = share.start().equals(first) ? Long.parseLong(words[3]) : 0;
         index = Math.max(index, share.firstIndex());
-        GroupState state = store.states().get(share.groupId());
         while (index <= share.lastIndex()) {
           if (bytes >= bytesMax) {
             return new ScrubStep(position(lastFile, share.start(), index), bytes, 0);
           }
           bytes += SHARE_BYTES;
-          if (state == null || !needsCheck(store, share.groupId(), state)) {
+          if (!store.isSound(share.groupId())) {
             break;
           }
           try {
@@ -68,7 +61,7 @@ final class PayloadScrub {
             bytes += checked.bytes();
             index = checked.nextIndex();
           } catch (StoreException e) {
-            int damages = note(share.groupId(), state, e, isLastTry);
+            int damages = note(files, share, e, isLastTry);
             String next = position(lastFile, share.start(), Long.MAX_VALUE);
             return new ScrubStep(next, bytesMax, damages);
           }
@@ -79,28 +72,18 @@ final class PayloadScrub {
     }
   }
 
-  private boolean needsCheck(RocksLogStore store, long groupId, GroupState state) {
-    return store.isSound(groupId) && harmed.getOrDefault(groupId, 0) != state.meta().selfId();
-  }
-
   /** Returns 1 for damage, and 0 for a log that is gone or newer. */
-  private int note(long groupId, GroupState state, StoreException failure, boolean isLastTry) {
+  private int note(
+      RocksFiles files, PayloadShare share, StoreException failure, boolean isLastTry) {
     if (failure.reason() == Reason.EXHAUSTED || (failure.reason() == Reason.IO && !isLastTry)) {
       throw failure;
     }
-    if (failure.reason() != Reason.CORRUPT && failure.reason() != Reason.IO) {
+    if (!StoreErrors.isDamage(failure)) {
       return 0;
     }
-    LOG.error(
-        "the scrub found a damaged payload; the replica is rebuilt if other brokers have it: {}",
-        failure.getMessage());
-    harmed.put(groupId, state.meta().selfId());
+    LOG.error("the scrub found a damaged payload: {}", failure.getMessage());
+    // The scrub leaves the rest of the share to a probe.
+    files.damage().add(share.groupId(), failure, share.lastIndex());
     return 1;
-  }
-
-  /** The replicas with damaged payloads that are still here, by group. */
-  Map<Long, Integer> harmedReplicas(RocksLogStore store) {
-    harmed.entrySet().removeIf(replica -> !store.isHere(replica.getKey(), replica.getValue()));
-    return harmed;
   }
 }

@@ -3,7 +3,10 @@ package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.core.log.Checkpoint;
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.Probe;
 import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.ScrubStep;
@@ -15,7 +18,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -285,11 +288,23 @@ public final class RepairingLogStore implements LogStore {
   }
 
   @Override
-  public Map<Long, Integer> harmedReplicas() {
-    Map<Long, Integer> harmed = new TreeMap<>(store.harmedReplicas());
-    damaged.forEach(table -> harmed.putAll(table.replicas()));
-    harmed.putAll(scrub.harmedReplicas(store));
-    return harmed;
+  public List<Damage> takeDamage() {
+    return store.takeDamage();
+  }
+
+  @Override
+  public RestoredGroup restore(long groupId) {
+    return with(used -> used.restore(groupId));
+  }
+
+  @Override
+  public Optional<Checkpoint> checkpoint(long groupId) {
+    return with(used -> used.checkpoint(groupId));
+  }
+
+  @Override
+  public Probe probe(long groupId, long fromIndex, long toIndex, long maxBytes) {
+    return with(used -> used.probe(groupId, fromIndex, toIndex, maxBytes));
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
+import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.core.log.Checkpoint;
@@ -68,14 +69,45 @@ final class Restorer {
       faults.put(groupId, GroupFault.damage("meta record: " + e.getMessage()));
       return;
     }
+    if (!meta.destroyed()) {
+      load(groupId, meta);
+    }
+  }
+
+  /** Reads the bounds of one group. */
+  void load(long groupId, GroupMeta meta) {
     try {
-      if (!meta.destroyed()) {
-        states.put(groupId, stateOf(groupId, meta));
-      }
+      states.put(groupId, stateOf(groupId, meta));
     } catch (StoreException e) {
-      faults.put(groupId, GroupFault.of(e));
-      // Which life it was is known, and must not be forgotten.
-      states.put(groupId, GroupState.empty(meta));
+      GroupState state = boundsOf(groupId, meta);
+      states.put(groupId, state);
+      addFault(groupId, state, e);
+    }
+  }
+
+  /**
+   * A damaged group keeps its life and its indexes, so that its entries can be read and repaired.
+   */
+  private GroupState boundsOf(long groupId, GroupMeta meta) {
+    try (HeaderTable headers = new HeaderTable(files, groupId)) {
+      return GroupState.empty(meta)
+          .withLastIndex(Math.max(meta.prev().index(), headers.lastIndex()));
+    } catch (StoreException e) {
+      return GroupState.empty(meta).withLastIndex(meta.commitIndex());
+    }
+  }
+
+  private void addFault(long groupId, GroupState state, StoreException failure) {
+    if (failure.reason() == Reason.IO && !OpenFiles.areLeft(files.journalFolder())) {
+      throw failure;
+    }
+    faults.put(groupId, GroupFault.of(failure));
+    long index = failure.index();
+    if (state.holds(index)) {
+      // The group needs all of its uncommitted entries to start.
+      files
+          .damage()
+          .add(groupId, failure, index > state.meta().commitIndex() ? state.lastIndex() : index);
     }
   }
 
@@ -90,13 +122,10 @@ final class Restorer {
       long prevIndex = meta.prev().index();
       // Below the start there may be rows of either family that nobody needs.
       long lastIndex = Math.max(prevIndex, headers.lastIndex());
-      boolean endsWithPlace = lastIndex > prevIndex && headers.row(lastIndex).place() != null;
-      if (!reader.endsAt(groupId, endsWithPlace ? lastIndex : prevIndex, lastIndex)) {
+      if (reader.hasRowAfter(groupId, lastIndex)) {
         long lastLogIndex = Math.max(prevIndex, reader.lastIndex(groupId));
         throw StoreErrors.corrupt(
-            groupId,
-            Math.min(lastIndex, lastLogIndex) + 1,
-            "headers end at " + lastIndex + ", entries at " + lastLogIndex);
+            groupId, lastIndex + 1, "headers end at " + lastIndex + ", entries at " + lastLogIndex);
       }
       if (lastIndex < meta.commitIndex()) {
         throw StoreErrors.corrupt(
@@ -125,7 +154,7 @@ final class Restorer {
    * The group's checkpoint. An unreadable one is ignored if the log was never trimmed, because the
    * entries give the same state.
    */
-  private @Nullable Checkpoint checkpointOf(long groupId, GroupMeta meta) {
+  @Nullable Checkpoint checkpointOf(long groupId, GroupMeta meta) {
     long startIndex = meta.prev().index();
     try {
       byte[] row = files.get(RocksFiles.STATE, Keys.state(groupId));
@@ -143,10 +172,10 @@ final class Restorer {
       }
       return null;
     } catch (RocksDBException e) {
-      StoreException error = StoreErrors.of(e, "checkpoint of group " + groupId);
-      if (startIndex > 0 || error.reason() != Reason.CORRUPT) {
-        throw error;
+      if (startIndex > 0) {
+        throw StoreErrors.of(e, "checkpoint of group " + groupId);
       }
+
       return null;
     }
   }
@@ -178,7 +207,8 @@ final class Restorer {
     } catch (RocksDBException e) {
       StoreException error = StoreErrors.of(e, "the groups in " + name + " cannot be listed");
       // A damaged block is left to those who read the group that it belongs to.
-      if (error.reason() != Reason.CORRUPT) {
+      files.damage().suspect(e);
+      if (error.reason() != Reason.CORRUPT && StoreErrors.damagedTable(e) == 0) {
         throw error;
       }
     }
@@ -218,21 +248,11 @@ final class Restorer {
       try {
         groups.add(new RestoredGroup(groupId, logOf(groupId, group.getValue())));
       } catch (StoreException e) {
-        faults.put(groupId, GroupFault.of(e));
+        addFault(groupId, group.getValue(), e);
       }
     }
-    faults.forEach(
-        (groupId, fault) ->
-            groups.add(
-                fault.isNewer()
-                    ? RestoredGroup.newer(groupId, fault.what(), selfIdOf(groupId))
-                    : new RestoredGroup(groupId, fault.what(), selfIdOf(groupId))));
+    faults.forEach((groupId, fault) -> groups.add(fault.restored(groupId, states.get(groupId))));
     return groups;
-  }
-
-  private int selfIdOf(long groupId) {
-    GroupState state = states.get(groupId);
-    return state == null ? 0 : state.meta().selfId();
   }
 
   private RestoredLog logOf(long groupId, GroupState state) {
@@ -258,11 +278,18 @@ final class Restorer {
           commitIndex,
           commitNextOffset,
           commitTimestampMs,
-          commitIndex < state.lastIndex()
-              ? reader.read(
-                  groupId, commitIndex + 1, state.lastIndex(), Long.MAX_VALUE, ReadBuffers.NEW)
-              : List.of(),
+          tailOf(groupId, commitIndex, state.lastIndex()),
           checkpointOf(groupId, meta));
     }
+  }
+
+  private List<Entry> tailOf(long groupId, long commitIndex, long lastIndex) {
+    List<Entry> tail = new ArrayList<>();
+    while (commitIndex + tail.size() < lastIndex) {
+      tail.addAll(
+          reader.readPrefix(
+              groupId, commitIndex + tail.size() + 1, lastIndex, Long.MAX_VALUE, ReadBuffers.NEW));
+    }
+    return tail;
   }
 }

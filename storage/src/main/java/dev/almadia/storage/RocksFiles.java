@@ -47,6 +47,7 @@ final class RocksFiles implements AutoCloseable {
   private static final String LOG_NAME = "log";
 
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+  private final ReadOptions uncached = keep(resources, new ReadOptions().setFillCache(false));
   private final RocksDB db;
   private final List<ColumnFamilyHandle> families;
   private final SstFileManager manager;
@@ -54,6 +55,7 @@ final class RocksFiles implements AutoCloseable {
   private final boolean writesDirectly;
   private final Path journalFolder;
   private final PayloadReader payloads;
+  private final FoundDamage damage = new FoundDamage();
   private final AtomicLong placedBytes = new AtomicLong();
 
   /** The newest place whose payload was found damaged. Guarded by this object. */
@@ -205,6 +207,10 @@ final class RocksFiles implements AutoCloseable {
     return db;
   }
 
+  FoundDamage damage() {
+    return damage;
+  }
+
   Backlog backlog() {
     return backlog;
   }
@@ -217,7 +223,12 @@ final class RocksFiles implements AutoCloseable {
   byte @Nullable [] get(int family, byte[] key) throws RocksDBException {
     byte[] waiting = backlog.row(family, key);
     if (waiting == null) {
-      return db.get(family(family), key);
+      try {
+        return isLog(family) ? db.get(family(family), uncached, key) : db.get(family(family), key);
+      } catch (RocksDBException e) {
+        damage.suspect(e);
+        throw e;
+      }
     }
     return waiting.length == 0 ? null : waiting;
   }

@@ -3,7 +3,10 @@ package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.core.log.Checkpoint;
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.LogStore;
+import dev.almadia.raft.store.Probe;
 import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
@@ -14,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -170,6 +174,7 @@ public final class RocksLogStore implements LogStore {
           Reason.CORRUPT,
           "the journal ends at round " + openedRound + ", not " + former.journal.lastRound());
     }
+    former.takeDamage().forEach(files.damage()::add);
     groups.states().putAll(former.groups.states());
     groups.faults().putAll(former.groups.faults());
     if (former.isRefused()) {
@@ -212,6 +217,49 @@ public final class RocksLogStore implements LogStore {
           groups.faults().putAll(restorer.faults());
           return restored;
         });
+  }
+
+  @Override
+  public RestoredGroup restore(long groupId) {
+    return whileOpen(
+        () -> {
+          GroupFault fault = groups.faults().get(groupId);
+          GroupState state = groups.states().get(groupId);
+          if (fault == null) {
+            return LogStore.super.restore(groupId);
+          }
+          if (state == null || state.meta().destroyed()) {
+            return fault.restored(groupId, state);
+          }
+          Restorer restorer = new Restorer(files, Map.of(), Map.of());
+          restorer.load(groupId, state.meta());
+          RestoredGroup found = restorer.restore().get(0);
+          return found.log() == null
+                  || groups.maybeEndFault(
+                      groupId, state, restorer.states().getOrDefault(groupId, state))
+              ? found
+              : LogStore.super.restore(groupId);
+        });
+  }
+
+  @Override
+  public Optional<Checkpoint> checkpoint(long groupId) {
+    try {
+      return whileOpen(
+          () ->
+              Optional.ofNullable(groups.states().get(groupId))
+                  .map(
+                      state ->
+                          new Restorer(files, Map.of(), Map.of())
+                              .checkpointOf(groupId, state.meta())));
+    } catch (StoreException e) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public Probe probe(long groupId, long fromIndex, long toIndex, long maxBytes) {
+    return whileOpen(() -> reader.probe(groupId, fromIndex, toIndex, maxBytes));
   }
 
   @Override
@@ -330,8 +378,8 @@ public final class RocksLogStore implements LogStore {
   }
 
   @Override
-  public Map<Long, Integer> harmedReplicas() {
-    return payloads().collector().harmedReplicas();
+  public List<Damage> takeDamage() {
+    return files.damage().takeRanges();
   }
 
   StoreReader reader() {

@@ -13,6 +13,7 @@ import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.LogReset;
 import dev.almadia.raft.store.NewReplica;
+import dev.almadia.raft.store.Repair;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.WriteRound;
 import java.nio.ByteBuffer;
@@ -68,6 +69,51 @@ final class RoundBatch {
       StoreErrors.check(
           write.reset() == null || round.sync(), write.groupId(), "is reset in an unsynced round");
       add(write);
+    }
+    for (Repair repair : round.repairs()) {
+      add(repair, round);
+    }
+  }
+
+  /**
+   * Puts the copies that still fit. They go into RocksDB, because their payload file may be the
+   * damaged one.
+   */
+  private void add(Repair repair, WriteRound round) {
+    long groupId = repair.groupId();
+    GroupState before = states.get(groupId);
+    GroupFault fault = faults.get(groupId);
+    if (before == null || (fault != null && fault.isNewer())) {
+      return;
+    }
+    GroupState after = changed.getOrDefault(groupId, before);
+    long endIndex = before.meta().selfId() == repair.replicaId() ? before.lastIndex() + 1 : 0;
+    // The stored headers do not show yet what this round replaces.
+    for (GroupWrite write : round.groups()) {
+      if (write.groupId() == groupId && (write.create() != null || write.reset() != null)) {
+        return;
+      }
+      if (write.groupId() == groupId && write.truncateFrom() > 0) {
+        endIndex = Math.min(endIndex, write.truncateFrom());
+      }
+    }
+    for (Entry entry : repair.entries()) {
+      if (entry.index() < endIndex
+          && after.holds(entry.index())
+          && entry.isIntact(groupId)
+          && fits(groupId, entry)) {
+        record.move(files.logOf(groupId), groupId, entry);
+        // A reader must not pair the former header with a stand-in.
+        removesRows = true;
+      }
+    }
+  }
+
+  private boolean fits(long groupId, Entry entry) {
+    try {
+      return entry.mayReplace(HeaderTable.one(files, groupId, entry.index()).header());
+    } catch (StoreException e) {
+      return StoreErrors.isDamage(e) && OpenFiles.areLeft(files.journalFolder());
     }
   }
 
@@ -256,12 +302,10 @@ final class RoundBatch {
     try {
       last = HeaderTable.one(files, groupId, start.index()).header();
     } catch (StoreException e) {
-      if (e.reason() != StoreException.Reason.IO) {
-        // It goes anyway, and the group has agreed on it.
-        return;
-      }
-      throw e;
+      // It goes anyway, and the group has agreed on it.
+      return;
     }
+
     StoreErrors.check(
         last.term() == start.id().term()
             && last.nextOffset() == start.nextOffset()
@@ -301,7 +345,15 @@ final class RoundBatch {
         GroupState.empty(state.meta().withoutConfigsFrom(fromIndex))
             .withCheckpoint(state.checkpointIndex());
     if (fromIndex > state.firstIndex()) {
-      kept = kept.withLast(HeaderTable.one(files, groupId, fromIndex - 1).header());
+      try {
+        kept = kept.withLast(HeaderTable.one(files, groupId, fromIndex - 1).header());
+      } catch (StoreException e) {
+        if (write.entries().isEmpty()) {
+          throw e;
+        }
+        files.damage().add(groupId, e, fromIndex - 1);
+        kept = kept.withLastIndex(fromIndex - 1);
+      }
     }
     for (long index = fromIndex; index <= lastIndex; index++) {
       byte[] key = Keys.entry(groupId, index);

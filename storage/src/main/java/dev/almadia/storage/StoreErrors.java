@@ -4,11 +4,19 @@ package dev.almadia.storage;
 import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /** Maps RocksDB's errors to store exceptions, and tells damage from other failures (A17). */
 final class StoreErrors {
+  private static final Pattern TABLE = Pattern.compile("(\\d+)\\.sst");
+
+  /** RocksDB names the call that failed. */
+  private static final Pattern FAILED_READ =
+      Pattern.compile("While pread|for random read.*(No such file|Input/output)");
+
   private StoreErrors() {}
 
   static StoreException of(RocksDBException cause, String what) {
@@ -22,13 +30,16 @@ final class StoreErrors {
   }
 
   static StoreException corrupt(long groupId, long index, String what) {
-    return new StoreException(
-        Reason.CORRUPT, "group " + groupId + ", index " + index + ": " + what);
+    return new StoreException(Reason.CORRUPT, "group " + groupId + ", index " + index + ": " + what)
+        .at(index);
   }
 
   static StoreException corrupt(long groupId, long index, Exception cause) {
     return new StoreException(
-        Reason.CORRUPT, "group " + groupId + ", index " + index + ": " + cause.getMessage(), cause);
+            Reason.CORRUPT,
+            "group " + groupId + ", index " + index + ": " + cause.getMessage(),
+            cause)
+        .at(index);
   }
 
   /** The entry is intact, but only a newer version can read it. */
@@ -36,9 +47,30 @@ final class StoreErrors {
     return new StoreException(Reason.NEWER_VERSION, cause.found() + " at index " + index, cause);
   }
 
-  /** The kind of failure is the cause's: a device that refuses a read has not damaged the entry. */
+  /** Whether stored bytes are wrong or unreadable. */
+  static boolean isDamage(StoreException failure) {
+    return failure.reason() == Reason.CORRUPT || failure.reason() == Reason.IO;
+  }
+
+  /**
+   * The number of the table file whose damage has caused a failure; 0 for a failed write or sync,
+   * and all else.
+   */
+  static long damagedTable(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      String said = String.valueOf(cause.getMessage());
+      Matcher name = TABLE.matcher(said);
+      if (cause instanceof RocksDBException refusal
+          && name.find()
+          && (has(refusal, Status.Code.Corruption) || FAILED_READ.matcher(said).find())) {
+        return Long.parseLong(name.group(1));
+      }
+    }
+    return 0;
+  }
+
   static StoreException reading(long groupId, long index, RocksDBException cause) {
-    return of(cause, "group " + groupId + ", index " + index);
+    return of(cause, "group " + groupId + ", index " + index).at(index);
   }
 
   /** A rule of the contract that the caller broke; nothing was written. */

@@ -3,9 +3,12 @@ package dev.almadia.storage;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.store.Damage;
+import dev.almadia.raft.store.Probe;
 import dev.almadia.raft.store.ReadBuffers;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
@@ -18,6 +21,9 @@ import java.util.function.Function;
  * never wait for rounds that only append.
  */
 final class StoreReader {
+  /** What an unreadable entry costs of a probe's bytes. */
+  private static final int FAILURE_BYTES = 16 << 10;
+
   private final RocksFiles files;
   private final GroupTable groups;
   private final StoreCounters counters;
@@ -31,22 +37,72 @@ final class StoreReader {
   }
 
   List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers buffers) {
-    return reading(
-        groupId,
-        state -> {
-          checkHolds(groupId, state, fromIndex);
-          long last = Math.min(toIndex, state.lastIndex());
-          if (last < fromIndex) {
-            throw new IllegalArgumentException("read from " + fromIndex + " to " + toIndex);
-          }
-          List<Entry> entries = reader.read(groupId, fromIndex, last, maxBytes, buffers);
-          long bytes = 0;
-          for (Entry entry : entries) {
-            bytes += entry.header().payloadBytes();
-          }
-          counters.onRead(entries.size(), bytes);
-          return entries;
-        });
+    List<Entry> entries =
+        reading(
+            groupId,
+            state ->
+                reader.read(
+                    groupId,
+                    fromIndex,
+                    endOf(groupId, state, fromIndex, toIndex),
+                    maxBytes,
+                    buffers),
+            state ->
+                reader.readPrefix(
+                    groupId,
+                    fromIndex,
+                    endOf(groupId, state, fromIndex, toIndex),
+                    maxBytes,
+                    buffers));
+    long bytes = 0;
+    for (Entry entry : entries) {
+      bytes += entry.header().payloadBytes();
+    }
+    counters.onRead(entries.size(), bytes);
+    return entries;
+  }
+
+  private long endOf(long groupId, GroupState state, long fromIndex, long toIndex) {
+    checkHolds(groupId, state, fromIndex);
+    if (toIndex < fromIndex) {
+      throw new IllegalArgumentException("read from " + fromIndex + " to " + toIndex);
+    }
+    return Math.min(toIndex, state.lastIndex());
+  }
+
+  Probe probe(long groupId, long fromIndex, long toIndex, long maxBytes) {
+    List<Damage> damage = new ArrayList<>();
+    long endIndex = Math.min(toIndex, Long.MAX_VALUE - 1) + 1;
+    long index = fromIndex;
+    for (long bytes = 0; index < endIndex && bytes < Math.max(1, maxBytes); ) {
+      GroupState state = groups.states().get(groupId);
+      if (state == null || index > state.lastIndex()) {
+        index = endIndex;
+      } else if (index < state.firstIndex()) {
+        index = Math.min(endIndex, state.firstIndex());
+      } else {
+        bytes += probe(groupId, index++, damage);
+      }
+    }
+    return new Probe(index, damage);
+  }
+
+  private long probe(long groupId, long index, List<Damage> damage) {
+    Function<GroupState, Long> check =
+        state ->
+            state.holds(index) ? reader.check(groupId, HeaderTable.one(files, groupId, index)) : 0;
+    try {
+      return twice(groupId, check, check);
+    } catch (StoreException e) {
+      if (e.reason() == Reason.EXHAUSTED) {
+        throw e;
+      }
+      if (StoreErrors.isDamage(e)) {
+        FoundDamage.append(
+            damage, new Damage(groupId, index, index, String.valueOf(e.getMessage())));
+      }
+      return FAILURE_BYTES;
+    }
   }
 
   /** Checks the payloads of a share from an index on, as far as the log still has them. */
@@ -75,6 +131,7 @@ final class StoreReader {
     return reading(
         groupId,
         state -> {
+          checkNoFault(groupId);
           if (state.lastNextOffset() <= offset) {
             return 0L;
           }
@@ -89,6 +146,7 @@ final class StoreReader {
     return reading(
         groupId,
         state -> {
+          checkNoFault(groupId);
           try (HeaderTable headers = new HeaderTable(files, groupId)) {
             return headers.firstIndex(
                 state.firstIndex(),
@@ -98,7 +156,11 @@ final class StoreReader {
         });
   }
 
-  private static void checkHolds(long groupId, GroupState state, long index) {
+  private void checkHolds(long groupId, GroupState state, long index) {
+    if (index > state.lastIndex()
+        && (index <= state.meta().commitIndex() || state.meta().destroyed())) {
+      checkNoFault(groupId);
+    }
     if (!state.holds(index)) {
       throw new StoreException(
           Reason.NOT_FOUND,
@@ -108,22 +170,35 @@ final class StoreReader {
   }
 
   private <T> T reading(long groupId, Function<GroupState, T> body) {
+    return reading(groupId, body, body);
+  }
+
+  private <T> T reading(
+      long groupId, Function<GroupState, T> first, Function<GroupState, T> second) {
     try {
-      return body.apply(stateOf(groupId));
+      return twice(groupId, first, second);
+    } catch (StoreException e) {
+      if (StoreErrors.isDamage(e)) {
+        counters.onCorruptRead();
+      }
+      throw e;
+    }
+  }
+
+  private <T> T twice(long groupId, Function<GroupState, T> first, Function<GroupState, T> second) {
+    try {
+      return first.apply(stateOf(groupId));
     } catch (StoreException e) {
       checkOpenFiles(e);
-      if (e.reason() != Reason.CORRUPT && e.reason() != Reason.IO) {
+      if (!StoreErrors.isDamage(e)) {
         throw e;
       }
     }
     groups.removalLock().readLock().lock();
     try {
-      return body.apply(stateOf(groupId));
+      return second.apply(stateOf(groupId));
     } catch (StoreException e) {
       checkOpenFiles(e);
-      if (e.reason() == Reason.CORRUPT) {
-        counters.onCorruptRead();
-      }
       throw e;
     } finally {
       groups.removalLock().readLock().unlock();
@@ -137,14 +212,22 @@ final class StoreReader {
     }
   }
 
-  private GroupState stateOf(long groupId) {
+  private void checkNoFault(long groupId) {
     GroupFault fault = groups.faults().get(groupId);
     if (fault != null) {
       throw fault.isNewer()
           ? new StoreException(Reason.NEWER_VERSION, fault.what())
           : new StoreException(Reason.CORRUPT, "group " + groupId + " is damaged: " + fault.what());
     }
+  }
+
+  /** A damaged group can be read as far as its bounds are known. */
+  private GroupState stateOf(long groupId) {
+    GroupFault fault = groups.faults().get(groupId);
     GroupState state = groups.states().get(groupId);
+    if (state == null || (fault != null && fault.isNewer())) {
+      checkNoFault(groupId);
+    }
     if (state == null) {
       throw new StoreException(Reason.NOT_FOUND, "group " + groupId + " is not here");
     }

@@ -2,9 +2,7 @@
 package dev.almadia.storage;
 
 import dev.almadia.raft.store.ScrubStep;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import org.rocksdb.RocksDBException;
 
@@ -58,12 +56,6 @@ final class StoreScrub implements AutoCloseable {
   /** The damaged table files that the log writer has to take over. */
   Queue<DamagedTable> foundTables() {
     return tables.found();
-  }
-
-  Map<Long, Integer> harmedReplicas(RocksLogStore store) {
-    Map<Long, Integer> harmed = new HashMap<>(payloads.harmedReplicas(store));
-    foundTables().forEach(table -> harmed.putAll(table.replicas()));
-    return harmed;
   }
 
   @Override

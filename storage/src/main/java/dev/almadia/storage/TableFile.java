@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.core.NewerVersionException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the rows of a damaged table file without RocksDB, which gives up at the first wrong byte. A
+ * row counts if its block's checksum is right, or its own. Without the footer or the index, the
+ * blocks are followed from the start. Range deletes are not read. One thread only, and one scan.
+ *
+ * <pre>
+ * file    data blocks | index block | other blocks | footer 53        RocksDB's format version 5
+ * block   rows | positions of the rows with whole keys 4 each | their number 4 | trailer 5
+ * row     shared key bytes | other key bytes | value bytes | rest of the key | value
+ * key     the store's key | kind 1 | sequence number 7
+ * index   for each block: 0 | key bytes | last key | position | bytes | key bytes | first key
+ * footer  kind of checksum 1 | position and bytes of the list of other blocks, then of the index
+ * </pre>
+ *
+ * <p>Numbers without a size are varints.
+ */
+final class TableFile {
+  private static final int FOOTER_BYTES = 53;
+  private static final int TAG_BYTES = 8;
+  private static final int KEY_BYTES_MAX = Keys.ENTRY_KEY_BYTES + TAG_BYTES;
+  private static final int ROW_START_BYTES_MAX = 16;
+  private static final int ROWS_PER_WHOLE_KEY = 16;
+  private static final byte PUT = 1;
+
+  /** Bounds the memory for bytes whose size no checksum has proven. */
+  private static final int UNPROVEN_BYTES_MAX = 64 << 20;
+
+  /** The search for a flipped bit takes seconds in so many bytes of a file. */
+  private static final int CORRECTED_BYTES_MAX = 32 << 10;
+
+  /** Sees the rows in ascending order. A deleted one has no value. */
+  interface Visitor<E extends Exception> {
+    void visit(byte[] key, byte @Nullable [] value) throws E;
+  }
+
+  /**
+   * Keys among which rows may be lost. Both ends are inclusive.
+   *
+   * @param bytes at least as many as the lost rows had
+   * @param unreadPosition a byte of them that the device has refused; -1 if none
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Gaps are never compared.
+  record Gap(byte[] from, byte[] to, long bytes, long unreadPosition) {
+    boolean holds(byte[] key) {
+      return Arrays.compareUnsigned(from, key) <= 0 && Arrays.compareUnsigned(key, to) <= 0;
+    }
+  }
+
+  private record Block(long position, int bytes, ByteBuffer firstKey, ByteBuffer lastKey) {}
+
+  /** A row in a block. Its key has the tag. */
+  private record Row(ByteBuffer taggedKey, ByteBuffer value, int end) {
+    byte[] key() {
+      return Arrays.copyOf(taggedKey.array(), taggedKey.capacity() - TAG_BYTES);
+    }
+
+    boolean isPut() {
+      return taggedKey.get(taggedKey.capacity() - TAG_BYTES) == PUT;
+    }
+  }
+
+  private final DeviceBytes file;
+  private final int family;
+  private final byte[] smallestKey;
+  private final byte[] largestKey;
+  private final List<Gap> gaps = new ArrayList<>();
+  private int correctedBytes;
+  private byte @Nullable [] lastKey;
+
+  /** Where the bytes without a proven row have begun; -1 outside of a gap. */
+  private long gapPosition = -1;
+
+  /** The keys are those of the manifest, without their tags. */
+  TableFile(Path path, int family, byte[] smallestKey, byte[] largestKey) {
+    this.file = new DeviceBytes(path);
+    this.family = family;
+    this.smallestKey = smallestKey;
+    this.largestKey = largestKey;
+  }
+
+  /** Visits all proven rows, and returns the gaps. A missing file is one gap. */
+  <E extends Exception> List<Gap> scan(Visitor<E> visitor) throws E, IOException {
+    List<Block> index = readIndex();
+    for (Block block : index) {
+      byte[] bytes = file.read(block.position(), block.bytes());
+      if (BlockChecksum.isRight(bytes) || maybeCorrect(bytes)) {
+        visitAll(block.position(), bytes, visitor);
+      } else {
+        search(block, bytes, visitor);
+      }
+    }
+    if (index.isEmpty()) {
+      walk(visitor);
+    }
+    if (!Arrays.equals(lastKey, largestKey)) {
+      // A file without an index may have been longer.
+      endGap(largestKey, index.isEmpty() ? Long.MAX_VALUE : file.size());
+    }
+    return gaps;
+  }
+
+  /**
+   * Only votes and checkpoints are worth the search. They have no copy from which to repair them.
+   */
+  private boolean maybeCorrect(byte[] block) {
+    if ((family != RocksFiles.META && family != RocksFiles.STATE)
+        || block.length > CORRECTED_BYTES_MAX - correctedBytes) {
+      return false;
+    }
+    correctedBytes += block.length;
+    return BlockChecksum.maybeCorrect(block);
+  }
+
+  /** The data blocks; empty if the footer or the index is damaged. */
+  private List<Block> readIndex() throws IOException {
+    List<Block> blocks = new ArrayList<>();
+    if (file.size() < FOOTER_BYTES) {
+      return blocks;
+    }
+    ByteBuffer footer =
+        ByteBuffer.wrap(file.read(file.size() - FOOTER_BYTES, FOOTER_BYTES)).position(1);
+    long unused = varint(footer) + varint(footer);
+    long position = varint(footer);
+    long bytes = varint(footer) + BlockChecksum.TRAILER_BYTES;
+    if (position <= 0 || bytes > Math.min(UNPROVEN_BYTES_MAX, file.size() - position)) {
+      return blocks;
+    }
+    byte[] block = file.read(position, (int) bytes);
+    ByteBuffer index = ByteBuffer.wrap(block);
+    if (BlockChecksum.isRight(block)) {
+      while (index.getInt(index.position()) != 0) {
+        ByteBuffer last = sized(index.position(index.position() + 1));
+        blocks.add(
+            new Block(
+                varint(index),
+                (int) varint(index) + BlockChecksum.TRAILER_BYTES,
+                sized(index),
+                last));
+      }
+    }
+    return blocks;
+  }
+
+  private static ByteBuffer sized(ByteBuffer from) {
+    byte[] bytes = new byte[(int) varint(from)];
+    from.get(bytes);
+    return ByteBuffer.wrap(bytes);
+  }
+
+  private <E extends Exception> void walk(Visitor<E> visitor) throws E, IOException {
+    for (long position = 0; !Arrays.equals(lastKey, largestKey); ) {
+      int bytesMax = (int) Math.min(UNPROVEN_BYTES_MAX, file.size() - position);
+      byte[] block = file.read(position, blockBytesAt(position, bytesMax));
+      if (!BlockChecksum.isRight(block)) {
+        search(
+            new Block(
+                position, bytesMax, ByteBuffer.wrap(smallestKey), ByteBuffer.wrap(largestKey)),
+            file.read(position, bytesMax),
+            visitor);
+        return;
+      }
+      visitAll(position, block, visitor);
+      position += block.length;
+    }
+  }
+
+  /**
+   * The rows end at four zeros, which are the position of the first one. Returns 0 if they do not.
+   */
+  private int blockBytesAt(long position, int bytesMax) throws IOException {
+    long bytes = 0;
+    for (int rows = 0; bytes < bytesMax; rows++) {
+      ByteBuffer start = ByteBuffer.wrap(file.read(position + bytes, ROW_START_BYTES_MAX));
+      if (start.getInt(0) == 0) {
+        long wholeKeys = (rows + ROWS_PER_WHOLE_KEY - 1) / ROWS_PER_WHOLE_KEY;
+        return (int)
+            Math.min(
+                bytesMax, bytes + (wholeKeys + 1) * Integer.BYTES + BlockChecksum.TRAILER_BYTES);
+      }
+      bytes += varint(start.position(1)) + varint(start) + start.position();
+    }
+    return 0;
+  }
+
+  private <E extends Exception> void visitAll(long position, byte[] block, Visitor<E> visitor)
+      throws E {
+    for (Row row = rowAt(block, 0, ByteBuffer.allocate(0));
+        row != null;
+        row = rowAt(block, row.end(), row.taggedKey())) {
+      visit(row, position, visitor);
+    }
+  }
+
+  /** Tries each byte of a damaged block as the start of a row. */
+  private <E extends Exception> void search(Block block, byte[] bytes, Visitor<E> visitor)
+      throws E {
+    ByteBuffer previousKey = block.firstKey();
+    for (int at = 0; at <= bytes.length; ) {
+      Row row = provenRowAt(bytes, at, previousKey);
+      if (row == null) {
+        // The lost row may have changed the part of the key that the next ones share.
+        row = provenRowAt(bytes, at, block.lastKey());
+      }
+      if (row == null) {
+        gapPosition = gapPosition < 0 ? block.position() + at : gapPosition;
+        at++;
+      } else {
+        visit(row, block.position() + at, visitor);
+        previousKey = row.taggedKey();
+        at = row.end();
+      }
+    }
+  }
+
+  private <E extends Exception> void visit(Row row, long position, Visitor<E> visitor) throws E {
+    byte[] key = row.key();
+    // The first version of a key is its newest.
+    if (Arrays.compareUnsigned(key, lastKey) > 0) {
+      endGap(key, position);
+      lastKey = key;
+      visitor.visit(key, row.isPut() ? RoundRecord.bytes(row.value()) : null);
+    }
+  }
+
+  private void endGap(byte[] key, long position) {
+    if (gapPosition >= 0) {
+      Long unread = file.unreadPages().higher(gapPosition - Journal.PAGE_BYTES);
+      gaps.add(
+          new Gap(
+              lastKey == null ? smallestKey : lastKey,
+              key,
+              position - gapPosition,
+              unread == null || unread >= position ? -1 : unread));
+      gapPosition = -1;
+    }
+  }
+
+  private @Nullable Row provenRowAt(byte[] block, int at, ByteBuffer previousKey) {
+    Row row = rowAt(block, at, previousKey);
+    return row != null && row.isPut() && isIntact(row.key(), row.value()) ? row : null;
+  }
+
+  /** Checks a row's own checksum, which covers its key. Shares and the round's stamp have none. */
+  private boolean isIntact(byte[] key, ByteBuffer value) {
+    if (Arrays.compareUnsigned(key, smallestKey) < 0
+        || Arrays.compareUnsigned(key, largestKey) > 0) {
+      return false;
+    }
+    if (RocksFiles.isLog(family)) {
+      return key.length == Keys.ENTRY_KEY_BYTES && HeaderCodec.isIntactEntry(key, value);
+    }
+    try {
+      byte[] row = RoundRecord.bytes(value.duplicate());
+      if (family == RocksFiles.META && Keys.isGroup(key)) {
+        var unused = GroupMeta.decode(row, Keys.groupOfMeta(key));
+      } else if (family == RocksFiles.STATE && key.length == Keys.GROUP_BYTES) {
+        var unused = CheckpointCodec.decode(Keys.groupOfEntry(key), row);
+      } else if (family == RocksFiles.HEADERS && key.length == Keys.ENTRY_KEY_BYTES) {
+        var unused = HeaderCodec.getRow(row, Keys.groupOfEntry(key), Keys.indexOfEntry(key));
+        // The checksum does not cover a place.
+        return HeaderCodec.placeInHeader(row) == null;
+      } else {
+        return false;
+      }
+      return true;
+    } catch (NewerVersionException e) {
+      return true;
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  private static @Nullable Row rowAt(byte[] block, int at, ByteBuffer previousKey) {
+    ByteBuffer from = ByteBuffer.wrap(block).position(at);
+    long sharedBytes = varint(from);
+    long otherBytes = varint(from);
+    long valueBytes = varint(from);
+    long keyBytes = sharedBytes + otherBytes;
+    if (keyBytes <= TAG_BYTES
+        || keyBytes > KEY_BYTES_MAX
+        || sharedBytes > previousKey.capacity()
+        || otherBytes + valueBytes > from.remaining()) {
+      return null;
+    }
+    byte[] key = Arrays.copyOf(previousKey.array(), (int) keyBytes);
+    from.get(key, (int) sharedBytes, (int) otherBytes);
+    return new Row(
+        ByteBuffer.wrap(key),
+        from.slice(from.position(), (int) valueBytes),
+        from.position() + (int) valueBytes);
+  }
+
+  /** Reads at most six bytes, so that damage gives no negative number or sum. */
+  private static long varint(ByteBuffer from) {
+    long value = 0;
+    for (int shift = 0; shift < 42 && from.hasRemaining(); shift += 7) {
+      byte next = from.get();
+      value |= (next & 0x7FL) << shift;
+      if (next >= 0) {
+        break;
+      }
+    }
+    return value;
+  }
+}
