@@ -364,6 +364,19 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /** Stores a file of a replaced replica durably, in a set-aside folder. */
+  public void keepReplaced(String name, byte[] content) {
+    Path folder = path.resolve(SetAside.FOLDER_PREFIX + "replicas");
+    try {
+      SafeFiles.createPrivateDirectory(folder);
+      SafeFiles.syncDirectory(path);
+      SafeFiles.replace(folder.resolve(name), content, CrashPoints.NONE);
+    } catch (IOException e) {
+      throw new StoreException(
+          Reason.IO, "cannot write " + folder.resolve(name) + ": " + e.getMessage(), e);
+    }
+  }
+
   /**
    * Moves the directory's content into a subfolder, so that the next start is empty and has a new
    * incarnation. The store must be closed, and only {@link #close} may follow.

@@ -5,14 +5,19 @@ import dev.almadia.broker.cluster.core.RaftGroupRecovery;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.partition.log.ReplacedLogs;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.ForceGroupsRequest;
 import dev.almadia.internal.v1.ForceGroupsResponse;
 import dev.almadia.internal.v1.ForcedGroup;
+import dev.almadia.internal.v1.ReplacedLog;
+import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.MemberTarget;
+import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.ForceResult;
+import dev.almadia.raft.shard.GroupView;
 import io.grpc.Deadline;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,10 +47,39 @@ final class ForcedRaftGroups {
 
   private final ControlContext context;
   private final Forwarder forwarder;
+  private final ReplacedLogs replaced;
 
   ForcedRaftGroups(ControlParts parts) {
     this.context = parts.context();
     this.forwarder = parts.forwarder();
+    this.replaced = new ReplacedLogs(parts.partitions(), context.identity());
+  }
+
+  /** Has each broker set aside what the recovery replaces there. Fails unless all have done so. */
+  CompletableFuture<?> setAside(List<RaftGroupRecovery> raftGroups) {
+    Map<Integer, ForceGroupsRequest.Builder> byBroker = new TreeMap<>();
+    for (RaftGroupRecovery one : raftGroups) {
+      for (ReplacedLog log : one.replaced()) {
+        byBroker
+            .computeIfAbsent(
+                ReplicaId.broker(log.getReplica().getReplicaId()),
+                unused -> ForceGroupsRequest.newBuilder())
+            .addSetAside(log);
+      }
+    }
+    return Async.all(
+        byBroker.entrySet().stream()
+            .map(one -> call(one.getKey(), one.getValue().build()))
+            .toList());
+  }
+
+  private CompletableFuture<ForceGroupsResponse> call(int broker, ForceGroupsRequest request) {
+    return forwarder.unary(
+        Forwarder.Destination.of(broker),
+        BrokerServiceGrpc.getForceGroupsMethod(),
+        request,
+        Forwarder.Effect.WRITE,
+        context.deadlineAfter(CALL_MS));
   }
 
   /**
@@ -72,15 +106,7 @@ final class ForcedRaftGroups {
 
   private CompletableFuture<Void> forceAt(
       int broker, ForceGroupsRequest request, Map<Long, String> problems) {
-    return Async.decided(
-            broker == context.brokerId()
-                ? force(request)
-                : forwarder.unary(
-                    Forwarder.Destination.of(broker),
-                    BrokerServiceGrpc.getForceGroupsMethod(),
-                    request,
-                    Forwarder.Effect.WRITE,
-                    context.deadlineAfter(CALL_MS)))
+    return Async.decided(broker == context.brokerId() ? force(request) : call(broker, request))
         .thenAccept(
             answer -> {
               for (int i = 0; i < request.getGroupsCount(); i++) {
@@ -95,8 +121,13 @@ final class ForcedRaftGroups {
             });
   }
 
-  /** Forces Raft groups on their local replicas. */
+  /** Forces Raft groups on their local replicas, or sets logs aside. */
   CompletableFuture<ForceGroupsResponse> force(ForceGroupsRequest request) {
+    if (request.getSetAsideCount() > 0) {
+      return replaced
+          .setAside(request.getSetAsideList())
+          .thenApply(ok -> ForceGroupsResponse.getDefaultInstance());
+    }
     List<CompletableFuture<String>> forced = new ArrayList<>();
     for (ForcedGroup raftGroup : request.getGroupsList()) {
       forced.add(new Attempt(raftGroup, request).start());
@@ -124,7 +155,22 @@ final class ForcedRaftGroups {
 
     CompletableFuture<String> start() {
       run();
+      Async.schedule(context, this::endIfDamaged, BUDGET_MS);
       return done;
+    }
+
+    /** A leader that cannot read an entry may be unable to confirm itself, until that is mended. */
+    private void endIfDamaged() {
+      long raftGroupId = raftGroup.getGroupId();
+      GroupView view = context.raft().view(raftGroupId);
+      if (done.isDone() || view == null) {
+        return;
+      }
+      if (view.role() == Role.LEADER && !context.raft().damage(raftGroupId).isEmpty()) {
+        done.complete("it leads, but waits for damaged entries; see 'almadia cluster health'");
+      } else {
+        Async.schedule(context, this::endIfDamaged, PAUSE_MS);
+      }
     }
 
     private void run() {

@@ -36,7 +36,7 @@ final class ForcedRewinds {
   CompletableFuture<Ok> run(List<RaftGroupRecovery> partitions) {
     Map<Long, Long> ends = new TreeMap<>();
     for (RaftGroupRecovery one : partitions) {
-      ends.put(one.raftGroupId(), Objects.requireNonNull(one.survivor()).report().getEndOffset());
+      ends.put(one.raftGroupId(), Objects.requireNonNull(one.survivor()).endOffset());
     }
     return attempt(ends, context.deadlineAfter(RETRY_MS));
   }

@@ -2,10 +2,12 @@
 package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.cluster.core.RaftGroupRecovery;
+import dev.almadia.broker.cluster.core.RecoveryCandidate;
 import dev.almadia.broker.cluster.core.RecoveryPlan;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.v1.RecoverAction;
+import dev.almadia.v1.RecoverCandidate;
 import dev.almadia.v1.RecoverPlan;
 import dev.almadia.v1.UnsafeRecoverResponse;
 import java.util.List;
@@ -17,6 +19,8 @@ import java.util.stream.Collectors;
 
 /** Describes the plan of an unsafe recovery, with what its steps have found out. Any thread. */
 final class RecoveryReport {
+  private static final int RANGES_MAX = 10;
+
   private final RecoveryPlan plan;
 
   /** By Raft group: where a partition that starts anew goes on. */
@@ -84,11 +88,13 @@ final class RecoveryReport {
       PartitionOfTopic placed = plan.partitionOf(one);
       shown.setTopic(placed.topic().name()).setPartition(placed.partition().partition());
     }
-    RaftGroupRecovery.Replica survivor = one.survivor();
+    for (RecoveryCandidate candidate : one.candidates()) {
+      shown.addCandidates(show(one, candidate));
+      shown.setKnownEndOffset(Math.max(shown.getKnownEndOffset(), candidate.endOffset()));
+    }
+    RecoveryCandidate survivor = one.survivor();
     if (survivor != null) {
-      shown
-          .setSurvivorBrokerId(survivor.brokerId())
-          .setKeptEndOffset(survivor.report().getEndOffset());
+      shown.setSurvivorBrokerId(survivor.brokerId()).setKeptEndOffset(survivor.endOffset());
     }
     String problem = problems.get(id);
     if (problem != null) {
@@ -103,6 +109,19 @@ final class RecoveryReport {
           shown.setStartOffset(offsetOf(id)).setLoss(one.loss() + emptyStart(id));
       default -> shown.setLoss(one.loss());
     };
+  }
+
+  private static RecoverCandidate.Builder show(RaftGroupRecovery one, RecoveryCandidate candidate) {
+    return RecoverCandidate.newBuilder()
+        .setBrokerId(candidate.brokerId())
+        .setState(candidate.state())
+        .setLastTerm(candidate.report().getLastTerm())
+        .setLastIndex(candidate.report().getLastIndex())
+        .setEndOffset(candidate.endOffset())
+        .addAllDamage(candidate.report().getDamageList().stream().limit(RANGES_MAX).toList())
+        .setSetAside(
+            one.replaced().stream()
+                .anyMatch(log -> log.getReplica().getReplicaId() == candidate.replicaId()));
   }
 
   private String restore(long id) {

@@ -53,6 +53,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>All surviving brokers must respond, because any of them might hold more data.
  *   <li>The plan must match the confirmation.
+ *   <li>Running brokers set aside the entries that would otherwise exist nowhere.
  *   <li>The metadata group is forced first, if it is affected.
  *   <li>The metadata gives up the disks and starts an operation, unless a disk has changed.
  *   <li>Each other Raft group with a survivor is forced on the replica with the greatest last
@@ -215,7 +216,9 @@ final class UnsafeRecovery {
 
   private CompletableFuture<UnsafeRecoverResponse> carryOut(
       RecoveryPlan plan, CallContext call, RecoveryReport report) {
-    return forceMetadata(plan)
+    return forced
+        .setAside(plan.raftGroups())
+        .thenCompose(kept -> forceMetadata(plan))
         .thenCompose(
             ok -> records.begin(plan.start(call.requestedBy()), plan.disks().image().disks()))
         .thenCompose(

@@ -33,6 +33,9 @@ public interface BrokerIdentity {
   /** Stores a small note durably. One thread at a time per name. */
   void keepNote(String name, byte[] content);
 
+  /** Stores a file durably in the folder {@code set-aside-replicas}, for an operator. It blocks. */
+  void setAside(String name, byte[] content);
+
   /**
    * Whether its broker has ever begun or joined a cluster with this disk. The disk alone says so:
    * while the broker starts, or if its metadata are damaged, nothing else does.

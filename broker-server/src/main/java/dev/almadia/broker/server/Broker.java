@@ -214,6 +214,11 @@ public final class Broker {
       public void keepNote(String name, byte[] content) {
         directory.keepNote(name, content);
       }
+
+      @Override
+      public void setAside(String name, byte[] content) {
+        directory.keepReplaced(name, content);
+      }
     };
   }
 

@@ -15,13 +15,16 @@ import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.v1.DamagedRange;
 import dev.almadia.v1.Operation;
 import dev.almadia.v1.RecoverAction;
+import dev.almadia.v1.RecoverCandidate;
 import dev.almadia.v1.RecoverPlan;
 import dev.almadia.v1.UnsafeRecoverRequest;
 import dev.almadia.v1.UnsafeRecoverResponse;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -35,8 +38,10 @@ import picocli.CommandLine.Option;
       "LOSES DATA. Give up lost disks, and resume the partitions that have no majority without them.",
       "A broker in --lost that is down, or waits on a new disk, loses the disks that it ran on. They"
           + " are refused if they return later, and its new disk is admitted. A broker that runs keeps"
-          + " its present disk. It loses its earlier ones, and the damaged replicas in the plan.",
-      "A partition goes on from its best surviving replica. Without one, it is restored from the"
+          + " its present disk. It loses its earlier ones. Its damaged replicas that are not chosen"
+          + " are rebuilt, and entries that may exist nowhere else are set aside first.",
+      "A partition goes on from the replica with the newest log, even a repaired or damaged one."
+          + " Without one, it is restored from the"
           + " object store if it has tiering. Otherwise it starts empty at the highest offset that"
           + " is known, and any higher offsets repeat. Its topic stays. Partitions without a"
           + " survivor need feature level 3.",
@@ -82,6 +87,13 @@ final class UnsafeRecoverCommand extends ClientCommand {
       boolean isTable = global.format() == GlobalOptions.Format.table;
       if (isTable || planned.dryRun) {
         output().one(plan, table(plan));
+      }
+      if (isTable) {
+        plan.getPartitionsList()
+            .forEach(
+                one ->
+                    one.getCandidatesList()
+                        .forEach(candidate -> console.say(lineOf(one, candidate))));
       }
       plan.getLostDisksList().forEach(line -> console.say("to be given up: " + line));
       if (plan.getPartitionsCount() == 0 && plan.getLostDisksCount() == 0) {
@@ -161,6 +173,35 @@ final class UnsafeRecoverCommand extends ClientCommand {
 
   private static String lineOf(RecoverPlan one) {
     return one.getTopic() + "/" + one.getPartition() + ": " + Errors.oneLine(one.getLoss());
+  }
+
+  private static String lineOf(RecoverPlan one, RecoverCandidate candidate) {
+    boolean isMetadata = one.getTopic().isEmpty();
+    StringBuilder line =
+        new StringBuilder(isMetadata ? "(metadata)" : one.getTopic() + "/" + one.getPartition());
+    line.append(" on broker ").append(candidate.getBrokerId()).append(": ");
+    line.append(
+        candidate
+            .getState()
+            .name()
+            .replace("CANDIDATE_STATE_", "")
+            .replace('_', ' ')
+            .toLowerCase(Locale.ROOT));
+    line.append(", term ").append(candidate.getLastTerm());
+    line.append(", index ").append(candidate.getLastIndex());
+    if (!isMetadata) {
+      line.append(", end offset ").append(candidate.getEndOffset());
+    }
+    for (DamagedRange range : candidate.getDamageList()) {
+      if (range.getFromOffset() < range.getToOffset()) {
+        line.append(", cannot read offsets ").append(range.getFromOffset());
+        line.append(" to ").append(range.getToOffset() - 1);
+      }
+    }
+    if (candidate.getBrokerId() == one.getSurvivorBrokerId()) {
+      line.append("; it is chosen");
+    }
+    return line + (candidate.getSetAside() ? "; its entries are set aside" : "");
   }
 
   /** Brokers up to 0.3.0 name no action. */

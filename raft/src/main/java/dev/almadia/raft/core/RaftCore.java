@@ -173,7 +173,8 @@ public final class RaftCore {
    * <p>If accepted, the replica leads once its vote is durable. The group resumes when these voters
    * commit the configuration. A crash or a higher term before then cancels the operation.
    *
-   * @param voters replica ids: itself, and others of the configuration in force
+   * @param voters replica ids: itself, and others of the configuration in force. It need not be a
+   *     member itself, because an unfinished copy may be all that is left
    */
   public ForceOutcome forceConfig(List<Integer> voters) {
     steady.forget();
@@ -184,10 +185,11 @@ public final class RaftCore {
     if (state.leaderId != 0 && state.silentTicks < state.config.electionTimeoutTicks()) {
       return ForceOutcome.HAS_LEADER;
     }
-    if (config.voters().isEmpty()) {
+    if (config.voters().isEmpty() && state.log.lastIndex() == 0) {
       return ForceOutcome.KNOWS_NO_MEMBERS;
     }
-    if (!voters.contains(state.selfId()) || !voters.stream().allMatch(config::has)) {
+    if (!voters.contains(state.selfId())
+        || !voters.stream().allMatch(id -> id == state.selfId() || config.has(id))) {
       return ForceOutcome.NOT_MEMBERS;
     }
     roles.force(config.forcedTo(voters));

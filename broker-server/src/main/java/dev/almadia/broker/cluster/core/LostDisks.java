@@ -158,7 +158,12 @@ public record LostDisks(
       }
       return isNamed
           ? ""
-          : who + " has a damaged replica; repair it, or name that broker as lost too";
+          : who
+              + " has a damaged replica; "
+              + (reportOf(raftGroupId, broker).getConfig().isEmpty()
+                  ? startHint(raftGroupId) + "; or "
+                  : "")
+              + "name that broker as lost too";
     }
     return replicaOn(raftGroupId, broker) == replicaId
         ? who + " has not opened its replica yet; recover again when it has"
@@ -166,8 +171,22 @@ public record LostDisks(
   }
 
   boolean isDamaged(long raftGroupId, int broker) {
-    ReplicaReport report = reports.getOrDefault(broker, Map.of()).get(raftGroupId);
-    return report != null && !report.getProblem().isEmpty();
+    return !reportOf(raftGroupId, broker).getProblem().isEmpty();
+  }
+
+  private ReplicaReport reportOf(long raftGroupId, int broker) {
+    return reports
+        .getOrDefault(broker, Map.of())
+        .getOrDefault(raftGroupId, ReplicaReport.getDefaultInstance());
+  }
+
+  /** How a replica that did not start can keep its intact records. */
+  String startHint(long raftGroupId) {
+    return (raftGroupId != MetadataImage.METADATA_GROUP
+                && Features.isUsed(Feature.LOST_BATCHES, image)
+            ? "run 'almadia partitions give-up', or "
+            : "")
+        + "stop that broker and run 'almadia repair'";
   }
 
   /** The replica that the metadata expects on a broker's registered disk; 0 for none. */

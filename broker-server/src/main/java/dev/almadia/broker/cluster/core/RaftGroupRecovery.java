@@ -9,13 +9,16 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.RestoreAdvice;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.internal.v1.LostReplica;
+import dev.almadia.internal.v1.ReplacedLog;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.core.config.GroupConfig;
-import dev.almadia.raft.core.config.GroupConfigCodec;
+import dev.almadia.raft.core.config.QuorumMath;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.v1.RecoverAction;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
@@ -31,35 +34,31 @@ import org.jspecify.annotations.Nullable;
  * last entry leads, and all other survivors stay members. Every committed entry is on some member
  * of each quorum; entries that this replica lacks are lost. Pure.
  *
+ * <p>A repaired replica that is not chosen keeps its life and its data. It never votes again, gives
+ * the winner its entries, and is rebuilt under the usual proof. Any other replica with a problem
+ * could vote again beside the forced members, so it is set aside and destroyed at once.
+ *
  * @param survivor the replica that is to lead; null unless the Raft group is forced
  * @param voters replica ids that go on; empty unless it is forced
  * @param lostOn the brokers of its lost and damaged replicas
  * @param unusable replica ids on running brokers that are destroyed
+ * @param candidates all replicas on running brokers
  * @param loss what may be lost, or why nothing is done; one line for people
  */
 public record RaftGroupRecovery(
     long raftGroupId,
     RecoverAction action,
-    @Nullable Replica survivor,
+    @Nullable RecoveryCandidate survivor,
     List<Integer> voters,
     List<Integer> lostOn,
     List<Integer> unusable,
+    List<RecoveryCandidate> candidates,
     String loss) {
   public RaftGroupRecovery {
     voters = List.copyOf(voters);
     lostOn = List.copyOf(lostOn);
     unusable = List.copyOf(unusable);
-  }
-
-  /**
-   * An intact replica.
-   *
-   * @param config members that it knows; without voters if it never heard of its Raft group
-   */
-  public record Replica(int replicaId, GroupConfig config, ReplicaReport report) {
-    public int brokerId() {
-      return ReplicaId.broker(replicaId);
-    }
+    candidates = List.copyOf(candidates);
   }
 
   /** Null if the Raft group has a quorum, or lacks it for a reason that nobody has confirmed. */
@@ -67,28 +66,26 @@ public record RaftGroupRecovery(
     return new Planner(disks, raftGroupId).plan();
   }
 
-  /** The intact replicas of a Raft group, by id. */
-  static NavigableMap<Integer, Replica> intact(LostDisks disks, long raftGroupId) {
-    return readable(disks, raftGroupId, report -> report.getProblem().isEmpty());
-  }
-
-  private static NavigableMap<Integer, Replica> readable(
-      LostDisks disks, long raftGroupId, Predicate<ReplicaReport> counts) {
-    NavigableMap<Integer, Replica> intact = new TreeMap<>();
-    disks
-        .reports()
-        .forEach(
-            (broker, held) -> {
-              ReplicaReport report = held.get(raftGroupId);
-              if (report != null && counts.test(report) && !report.getConfig().isEmpty()) {
-                int id = ReplicaId.of(broker, report.getLife());
-                intact.put(
-                    id,
-                    new Replica(
-                        id, GroupConfigCodec.decode(report.getConfig().toByteArray()), report));
-              }
-            });
-    return intact;
+  /** The entries that are copied into a set-aside folder before anything changes. */
+  public List<ReplacedLog> replaced() {
+    List<ReplacedLog> logs = new ArrayList<>();
+    for (RecoveryCandidate one : candidates) {
+      long from =
+          survivor != null && one.report().getHeld()
+              ? one.firstIndexNotIn(survivor)
+              : unusable.contains(one.replicaId()) ? 1 : Long.MAX_VALUE;
+      from = Math.max(from, one.report().getFirstIndex());
+      if (from <= one.report().getLastIndex()) {
+        logs.add(
+            ReplacedLog.newBuilder()
+                .setReplica(
+                    LostReplica.newBuilder().setGroupId(raftGroupId).setReplicaId(one.replicaId()))
+                .setFromIndex(from)
+                .setToIndex(one.report().getLastIndex())
+                .build());
+      }
+    }
+    return logs;
   }
 
   static List<Integer> membersOf(GroupConfig config) {
@@ -102,7 +99,12 @@ public record RaftGroupRecovery(
   private static final class Planner {
     private final LostDisks disks;
     private final long raftGroupId;
-    private final NavigableMap<Integer, Replica> intact;
+    private final @Nullable PartitionOfTopic placed;
+    private final List<RecoveryCandidate> candidates;
+
+    /** The replicas that can go on, by id. */
+    private final NavigableMap<Integer, RecoveryCandidate> usable = new TreeMap<>();
+
     private final NavigableSet<Integer> lostOn = new TreeSet<>();
     private final NavigableSet<Integer> unusable = new TreeSet<>();
     private final List<String> doubts = new ArrayList<>();
@@ -110,56 +112,83 @@ public record RaftGroupRecovery(
     Planner(LostDisks disks, long raftGroupId) {
       this.disks = disks;
       this.raftGroupId = raftGroupId;
-      this.intact = intact(disks, raftGroupId);
+      this.placed = disks.image().partitionOf(raftGroupId);
+      this.candidates = RecoveryCandidate.of(disks, raftGroupId);
+      candidates.stream()
+          .filter(RecoveryCandidate::isUsable)
+          .forEach(one -> usable.put(one.replicaId(), one));
     }
 
     @Nullable RaftGroupRecovery plan() {
-      Replica best = bestOf(intact);
-      if (best != null) {
-        return hasQuorum(best.config().voters()) && hasQuorum(best.config().outgoing())
-            ? null
-            : withSurvivor(best);
+      if (hasQuorum(RecoveryCandidate::isUsable)) {
+        return null;
       }
-      Replica repaired = bestOf(readable(disks, raftGroupId, ReplicaReport::getHeld));
-      if (repaired != null) {
-        return withRepaired(repaired);
+      RecoveryCandidate best = bestOf(this::mayLead);
+      if (best == null) {
+        return placed == null ? null : withoutSurvivor(placed);
       }
-      PartitionOfTopic placed = disks.image().partitionOf(raftGroupId);
-      return placed == null ? null : withoutSurvivor(placed);
-    }
-
-    private static @Nullable Replica bestOf(NavigableMap<Integer, Replica> replicas) {
-      return replicas.values().stream()
-          .filter(one -> one.config().has(one.replicaId()))
-          .max(
-              Comparator.comparingLong((Replica one) -> one.report().getLastTerm())
-                  .thenComparingLong(one -> one.report().getLastIndex())
-                  .thenComparingInt(one -> -one.replicaId()))
-          .orElse(null);
-    }
-
-    /** No intact replica is left, so the best one of a repaired disk is the survivor. */
-    private @Nullable RaftGroupRecovery withRepaired(Replica best) {
-      intact.put(best.replicaId(), best);
-      lostOn.add(best.brokerId());
-      if (!disks.named().contains(best.brokerId())) {
-        doubts.add(
-            "broker " + best.brokerId() + " has a repaired replica; name that broker as lost too");
+      if (!best.isUsable() && hasQuorum(one -> OtherCopies.votes(one.report()))) {
+        // Damaged replicas of earlier versions have a problem, but elect a leader by themselves.
+        return null;
       }
       return withSurvivor(best);
     }
 
-    private boolean hasQuorum(List<Integer> members) {
-      long count = members.stream().filter(intact::containsKey).count();
-      return members.isEmpty() || count * 2 > members.size();
+    private @Nullable RecoveryCandidate bestOf(Predicate<RecoveryCandidate> counts) {
+      return candidates.stream().filter(counts).max(RecoveryCandidate.BEST_LAST).orElse(null);
     }
 
-    private @Nullable RaftGroupRecovery withSurvivor(Replica best) {
-      judge(membersOf(best.config()));
+    private boolean hasQuorum(Predicate<RecoveryCandidate> counts) {
+      RecoveryCandidate best = bestOf(counts.and(RecoveryCandidate::isMember));
+      List<Integer> there =
+          candidates.stream().filter(counts).map(RecoveryCandidate::replicaId).toList();
+      return best != null && new QuorumMath(best.config()).isQuorum(there::contains);
+    }
+
+    /**
+     * A replica whose life has ended is about to be destroyed. An unfinished copy counts, unless
+     * the object store may have more.
+     */
+    private boolean mayLead(RecoveryCandidate one) {
+      int expected = disks.replicaOn(raftGroupId, one.brokerId());
+      if (one.isMember()) {
+        return one.isUsable() || ReplicaId.life(one.replicaId()) >= ReplicaId.life(expected);
+      }
+      return one.hasStarted()
+          && one.replicaId() == expected
+          && one.report().getLastIndex() > 0
+          && placed != null
+          && !TopicTiering.wasEverOn(placed.topic().config());
+    }
+
+    private @Nullable RaftGroupRecovery withSurvivor(RecoveryCandidate best) {
+      if (usable.put(best.replicaId(), best) == null) {
+        lostOn.add(best.brokerId());
+      }
+      if (best.report().getHeld() && !disks.named().contains(best.brokerId())) {
+        doubts.add(
+            "broker " + best.brokerId() + " has a repaired replica; name that broker as lost too");
+      }
+      // A copy may not have reached the entries that name the present members.
+      judge(
+          best.isMember() || placed == null
+              ? membersOf(best.config())
+              : placed.partition().present());
+      if (placed != null) {
+        candidates.stream()
+            .filter(one -> one.report().getHeld())
+            .forEach(one -> unusable.remove(one.replicaId()));
+      }
+      if (!best.isMember() && !isNamed()) {
+        return null;
+      }
       if (!doubts.isEmpty()) {
         return isNamed() ? none(doubts.get(0)) : null;
       }
-      List<Integer> voters = intact.keySet().stream().filter(best.config()::has).toList();
+      List<Integer> voters =
+          usable.keySet().stream()
+              .filter(id -> id == best.replicaId() || best.config().has(id))
+              .toList();
       return planned(RecoverAction.RECOVER_ACTION_FORCE, best, voters, lossOf(best, voters));
     }
 
@@ -168,10 +197,22 @@ public record RaftGroupRecovery(
       if (!isNamed()) {
         return null;
       }
+      boolean isTiered = TopicTiering.wasEverOn(placed.topic().config());
+      RecoveryCandidate stopped =
+          bestOf(one -> !one.hasStarted() && one.report().getEndOffset() > 0);
+      if (stopped != null && !isTiered && !MetadataImage.isCoordinator(raftGroupId)) {
+        return none(
+            "broker "
+                + stopped.brokerId()
+                + " has records before offset "
+                + stopped.endOffset()
+                + " in a replica that did not start; "
+                + disks.startHint(raftGroupId)
+                + ", and recover again; to drop those records, delete the topic");
+      }
       if (!doubts.isEmpty()) {
         return none(doubts.get(0));
       }
-      boolean isTiered = TopicTiering.wasEverOn(placed.topic().config());
       if (!Features.isUsed(Feature.DISK_RECOVERY, disks.image())) {
         return none(
             "no replica is left; finish the upgrade and recover again, or "
@@ -180,11 +221,10 @@ public record RaftGroupRecovery(
                         + RestoreAdvice.command(disks.image(), placed.topic().name(), "N")
                     : "delete its topic"));
       }
-      // Such a copy has not reached the entry that makes it a member, so it cannot lead.
       List<Integer> unfinished =
-          intact.values().stream()
+          usable.values().stream()
               .filter(one -> one.report().getLastIndex() > 0 || !one.config().voters().isEmpty())
-              .map(Replica::replicaId)
+              .map(RecoveryCandidate::replicaId)
               .toList();
       unusable.addAll(unfinished);
       String what =
@@ -214,8 +254,8 @@ public record RaftGroupRecovery(
     private void judge(List<Integer> members) {
       for (int member : members) {
         int broker = ReplicaId.broker(member);
-        if (intact.containsKey(member)) {
-          ReplicaReport report = intact.get(member).report();
+        if (usable.containsKey(member)) {
+          ReplicaReport report = usable.get(member).report();
           if (report.getDurableIndex() < report.getLastIndex()) {
             doubts.add(
                 "broker "
@@ -248,16 +288,29 @@ public record RaftGroupRecovery(
     }
 
     private RaftGroupRecovery planned(
-        RecoverAction action, @Nullable Replica survivor, List<Integer> voters, String loss) {
+        RecoverAction action,
+        @Nullable RecoveryCandidate survivor,
+        List<Integer> voters,
+        String loss) {
       return new RaftGroupRecovery(
-          raftGroupId, action, survivor, voters, List.copyOf(lostOn), List.copyOf(unusable), loss);
+          raftGroupId,
+          action,
+          survivor,
+          voters,
+          List.copyOf(lostOn),
+          List.copyOf(unusable),
+          candidates,
+          loss);
     }
 
-    private String lossOf(Replica best, List<Integer> voters) {
+    private String lossOf(RecoveryCandidate best, List<Integer> voters) {
       NavigableSet<Integer> gone = new TreeSet<>();
       Stream.concat(best.config().voters().stream(), best.config().outgoing().stream())
           .filter(member -> !voters.contains(member))
           .forEach(member -> gone.add(ReplicaId.broker(member)));
+      if (!best.isMember()) {
+        gone.addAll(lostOn);
+      }
       if (best.report().getHeld()) {
         gone.add(best.brokerId());
       }
@@ -269,6 +322,7 @@ public record RaftGroupRecovery(
           + best.report().getLastIndex()
           + " of term "
           + best.report().getLastTerm()
+          + lostOffsets(best)
           + lostSegments()
           + (raftGroupId == MetadataImage.METADATA_GROUP
                   && !Features.isUsed(Feature.SKIPPED_IDS, disks.image())
@@ -276,10 +330,34 @@ public record RaftGroupRecovery(
               : "");
     }
 
+    private String lostOffsets(RecoveryCandidate best) {
+      RecoveryCandidate longest =
+          Collections.max(candidates, Comparator.comparingLong(RecoveryCandidate::endOffset));
+      String lost = "";
+      if (longest.endOffset() > best.endOffset()) {
+        lost =
+            "; offsets "
+                + best.endOffset()
+                + " to "
+                + (longest.endOffset() - 1)
+                + " go, which broker "
+                + longest.brokerId()
+                + " has"
+                + (longest.hasStarted()
+                    ? ""
+                    : " in a replica that did not start (to keep them, "
+                        + disks.startHint(raftGroupId)
+                        + ")");
+      }
+      return best.report().getDamageCount() == 0
+          ? lost
+          : lost + "; its damaged ranges stay unreadable until they are repaired or given up";
+    }
+
     /** Survivors copy from each other, so only what they all lack is lost. */
     private String lostSegments() {
       List<SegmentReport> all =
-          intact.values().stream().map(one -> one.report().getSegments()).toList();
+          usable.values().stream().map(one -> one.report().getSegments()).toList();
       long from = all.stream().mapToLong(SegmentReport::getMissingFromOffset).max().orElseThrow();
       long to = all.stream().mapToLong(SegmentReport::getMissingToOffset).min().orElseThrow();
       return from < to

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core;
 
-import dev.almadia.broker.cluster.core.RaftGroupRecovery.Replica;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -137,8 +136,8 @@ public record RecoveryPlan(LostDisks disks, List<RaftGroupRecovery> raftGroups, 
 
   /** A Raft group may have got members from entries of the metadata that are lost. */
   private void addForgotten(PartitionImage partition, StartRecovery.Builder start) {
-    RaftGroupRecovery.intact(disks, partition.raftGroupId()).values().stream()
-        .map(Replica::config)
+    RecoveryCandidate.of(disks, partition.raftGroupId()).stream()
+        .map(RecoveryCandidate::config)
         .flatMap(
             config ->
                 Stream.concat(
@@ -203,7 +202,8 @@ public record RecoveryPlan(LostDisks disks, List<RaftGroupRecovery> raftGroups, 
     for (RaftGroupRecovery one : raftGroups) {
       all.append('|').append(one.raftGroupId()).append(one.action());
       all.append(one.voters()).append(one.unusable());
-      Replica survivor = one.survivor();
+      one.replaced().forEach(log -> all.append(log.getToIndex()).append(','));
+      RecoveryCandidate survivor = one.survivor();
       if (survivor != null) {
         all.append(survivor.replicaId())
             .append('/')

@@ -17,8 +17,8 @@ import java.util.TreeSet;
  * damage while entries cannot be repaired. Timer thread only.
  */
 final class RebuildNeeds {
-  /** Damage gets so long to end with a good read or a repair. */
-  private static final long LASTING_MS = 10_000;
+  /** Damage gets so long to end with a good read. */
+  private static final long LASTING_MS = 15_000;
 
   private final BrokerContext context;
   private final Map<Long, Deadline> lasting = new TreeMap<>();
@@ -30,14 +30,15 @@ final class RebuildNeeds {
   /** Their Raft groups, ascending. Call it at least once in a few seconds. */
   SortedSet<Long> due(List<Long> withProblem) {
     SortedSet<Long> due = new TreeSet<>(withProblem);
-    Set<Long> damaged = new TreeSet<>(context.raft().withDamage());
+    Set<Long> damaged =
+        Features.isUsed(Feature.ENTRY_REPAIRS, context.image())
+            ? Set.of()
+            : new TreeSet<>(context.raft().withDamage());
     lasting.keySet().retainAll(damaged);
     for (long raftGroupId : damaged) {
-      if (!lasting
+      if (lasting
           .computeIfAbsent(raftGroupId, id -> context.deadlineAfter(LASTING_MS))
           .isExpired()) {
-        due.remove(raftGroupId);
-      } else if (!Features.isUsed(Feature.ENTRY_REPAIRS, context.image())) {
         due.add(raftGroupId);
       }
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Errors;
 import dev.almadia.internal.v1.GetReplicasResponse;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.raft.core.EntryHeader;
@@ -10,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the last durable entry of local replicas. Any thread; reads run on the read pool. */
 public final class LastEntries {
@@ -34,45 +37,65 @@ public final class LastEntries {
             });
   }
 
-  /** The offset after the last entry of each held replica that can be read, by Raft group. */
+  /** The offset after the last entry of each held replica, by Raft group. */
   public CompletableFuture<Map<Long, Long>> endsOfHeld(List<GroupView> views) {
-    GetReplicasResponse.Builder reports = GetReplicasResponse.newBuilder();
-    for (GroupView view : views) {
-      reports
-          .addReplicasBuilder()
-          .setGroupId(view.groupId())
-          .setFirstIndex(view.firstIndex())
-          .setLogStartOffset(view.logStartOffset())
-          .setDurableIndex(view.lastIndex());
-    }
-    return addTo(reports)
-        .thenApply(
-            read -> {
+    return partitions
+        .broker
+        .readPool()
+        .supply(
+            () -> {
               Map<Long, Long> ends = new TreeMap<>();
-              read.getReplicasList().stream()
-                  .filter(report -> report.getProblem().isEmpty())
-                  .forEach(report -> ends.put(report.getGroupId(), report.getEndOffset()));
+              for (GroupView view : views) {
+                EntryHeader last =
+                    lastReadable(view.groupId(), view.firstIndex(), view.lastIndex());
+                ends.put(
+                    view.groupId(),
+                    Math.max(
+                        view.highWatermark(),
+                        last == null ? view.logStartOffset() : last.nextOffset()));
+              }
               return ends;
             });
   }
 
-  /** Marks a replica whose last entry cannot be read, so that recovery does not choose it. */
   private void look(ReplicaReport.Builder report) {
-    long last = report.getDurableIndex();
-    if (!report.getProblem().isEmpty() && !report.getHeld()) {
+    long raftGroupId = report.getGroupId();
+    if (report.getConfig().isEmpty()) {
+      // It did not start, so only the store knows its log.
+      partitions
+          .parts
+          .store()
+          .extent(raftGroupId)
+          .ifPresent(log -> report.setFirstIndex(log.firstIndex()).setLastIndex(log.lastIndex()));
+    } else if (report.getProblem().isEmpty() && report.getDurableIndex() < report.getLastIndex()) {
+      report.setProblem(BEING_WRITTEN);
       return;
     }
-    if (last < report.getLastIndex()) {
-      report.setProblem(BEING_WRITTEN);
-    } else if (last < Math.max(1, report.getFirstIndex())) {
-      report.setEndOffset(report.getLogStartOffset()); // empty, or cut up to its end
-    } else {
+    EntryHeader last = lastReadable(raftGroupId, report.getFirstIndex(), report.getLastIndex());
+    if (last != null) {
+      report.setLastTerm(Math.max(report.getLastTerm(), last.term()));
+    }
+    report.setEndOffset(
+        Math.max(
+            report.getHighWatermark(),
+            last == null ? report.getLogStartOffset() : last.nextOffset()));
+  }
+
+  /**
+   * The last header, or one before the damage at the end; null if none is found. An end that is too
+   * low only makes consumer groups repeat records.
+   */
+  private @Nullable EntryHeader lastReadable(long raftGroupId, long firstIndex, long lastIndex) {
+    for (long back = 0; lastIndex - back >= Math.max(1, firstIndex); back += 1 + back / 4) {
       try {
-        EntryHeader header = partitions.parts.store().header(report.getGroupId(), last);
-        report.setLastTerm(header.term()).setEndOffset(header.nextOffset());
+        return partitions.parts.store().header(raftGroupId, lastIndex - back);
       } catch (StoreException e) {
-        report.setProblem(String.valueOf(e.getMessage())).setHeld(false);
+        if (e.reason() == StoreException.Reason.EXHAUSTED) {
+          throw new BrokerException(Errors.throttled("table of open files", 0));
+        }
+        partitions.broker.raft().report(raftGroupId, e);
       }
     }
+    return null;
   }
 }

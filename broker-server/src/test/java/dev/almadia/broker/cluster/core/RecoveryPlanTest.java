@@ -15,16 +15,19 @@ import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.ReplacedLog;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.v1.DamagedRange;
 import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /** What unsafe recovery would do and lose. */
@@ -228,6 +231,72 @@ class RecoveryPlanTest {
 
     assertThat(applied(plan(2, 3)).partitionOf(GROUP).partition().target())
         .contains(ReplicaId.of(3, 2));
+  }
+
+  @Test
+  void aRepairedLogThatIsAheadWinsAndTheOtherRepairedOneStays() {
+    image = plain(3, 1, 2, 3);
+    repaired(1, 1, 200);
+    repaired(2, 1, 190);
+    has(GROUP, 3, THREE, 1, 10);
+
+    assertThat(first(1, 2).survivor().replicaId()).isEqualTo(1);
+    assertThat(first(1, 2).voters()).containsExactly(1, 3);
+    assertThat(first(1, 2).unusable()).isEmpty();
+    assertThat(first(1, 2).replaced()).isEmpty();
+  }
+
+  @Test
+  void aRepairedTailOfAnOlderTermIsSetAside() {
+    image = plain(3, 1, 3);
+    repaired(1, 1, 20);
+    has(GROUP, 3, THREE, 2, 10);
+    change(3, report -> report.setCommitIndex(7));
+
+    assertThat(first(1).replaced()).extracting(ReplacedLog::getFromIndex).containsExactly(8L);
+  }
+
+  @Test
+  void damageDecidesOnlyBetweenEqualLogs() {
+    image = plain(3, 1, 2, 3);
+    has(GROUP, 1, THREE, 1, 20);
+    change(1, report -> report.addDamage(DamagedRange.newBuilder().setFirstIndex(5)));
+    repaired(2, 1, 19);
+    assertThat(first(2, 3).survivor().replicaId()).isEqualTo(1);
+
+    repaired(2, 1, 20);
+    assertThat(first(2, 3).survivor().replicaId()).isEqualTo(2);
+  }
+
+  @Test
+  void aDamagedSurvivorOfAnEarlierVersionGoesOn() {
+    image = plain(3, 1, 2, 3);
+    has(GROUP, 1, THREE, 1, 251);
+    change(1, report -> report.setProblem("a bit").setHighWatermark(250));
+
+    assertThat(first(2, 3).survivor().endOffset()).isEqualTo(250);
+  }
+
+  @Test
+  void recordsOfAReplicaThatDidNotStartForbidAnEmptyStart() {
+    image = plain(3, 3);
+    running.put(3, image.brokers().get(3).incarnation());
+    damaged(3, 0);
+    assertThat(first(3).action()).isEqualTo(RECOVER_ACTION_START_EMPTY);
+
+    change(3, report -> report.setLastIndex(9).setEndOffset(8));
+    assertThat(first(3).action()).isEqualTo(RECOVER_ACTION_NONE);
+    assertThat(first(3).loss()).contains("before offset 8", "almadia repair");
+  }
+
+  private void repaired(int broker, long term, long index) {
+    running.put(broker, image.brokers().get(broker).incarnation());
+    has(GROUP, broker, THREE, term, index);
+    change(broker, report -> report.setProblem("repaired").setHeld(true));
+  }
+
+  private void change(int broker, UnaryOperator<ReplicaReport.Builder> change) {
+    reportsOf(broker).compute(GROUP, (id, report) -> change.apply(report.toBuilder()).build());
   }
 
   /** Broker 3 has registered a new disk, and has opened an empty replica there. */

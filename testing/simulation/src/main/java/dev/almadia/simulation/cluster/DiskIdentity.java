@@ -54,4 +54,9 @@ record DiskIdentity(SimDisk disk) implements BrokerIdentity {
   public void keepNote(String name, byte[] content) {
     disk.keepNote(name, content);
   }
+
+  @Override
+  public void setAside(String name, byte[] content) {
+    disk.keepNote(name, content);
+  }
 }
