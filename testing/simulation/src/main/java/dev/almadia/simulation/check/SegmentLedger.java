@@ -21,6 +21,7 @@ import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.TopicConfig;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -48,6 +49,7 @@ public final class SegmentLedger {
   /** By end offset. */
   private final NavigableMap<Long, Segment> listed = new TreeMap<>();
 
+  private final BitSet givenUp = new BitSet();
   private final Set<String> everListed = new HashSet<>();
   private final Map<String, byte[]> contents = new HashMap<>();
 
@@ -108,6 +110,11 @@ public final class SegmentLedger {
   /** The last step of its restore, if restores are followed. */
   public Adoption adoption() {
     return adoption;
+  }
+
+  /** An operator may give up these offsets, because no copy of them is intact. */
+  public void mayLose(long fromOffset, long toOffset) {
+    givenUp.set((int) fromOffset, (int) toOffset);
   }
 
   /** The topic has compaction on. */
@@ -382,7 +389,7 @@ public final class SegmentLedger {
     gone.forEach(records::remove);
     wasCompacted |= gone.stream().anyMatch(offset -> offset >= startOffset);
     gone.stream()
-        .filter(offset -> offset >= startOffset)
+        .filter(offset -> offset >= startOffset && !givenUp.get(offset.intValue()))
         .forEach(offset -> checkRemoved(records.at(offset), change));
     trim(startOffset);
   }

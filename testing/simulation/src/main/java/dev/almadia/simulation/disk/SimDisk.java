@@ -58,6 +58,7 @@ public final class SimDisk {
 
   private long usedBytes;
   private long ballastBytes;
+  private long damagedRows;
   private boolean failNextWrite;
   private boolean failNextSync;
   private boolean logDamaged;
@@ -568,7 +569,7 @@ public final class SimDisk {
     groups.values().forEach(StoredGroup::forgetVote);
   }
 
-  /** Reverts pending failures, filled space and slowness. Corruption stays. */
+  /** Reverts pending failures, passing read errors, filled space and slowness. Corruption stays. */
   public void heal() {
     failNextWrite = false;
     failNextSync = false;
@@ -580,11 +581,18 @@ public final class SimDisk {
   /** Makes the row with an entry's payload unreadable. Its header has another row. */
   public void damagePayload(long groupId, long index, Flaw flaw) {
     group(groupId).harm(index, false, flaw);
+    damagedRows++;
   }
 
   /** Makes the row of an entry's header unreadable. The row with the payload has a copy. */
   public void damageHeader(long groupId, long index, Flaw flaw) {
     group(groupId).harm(index, true, flaw);
+    damagedRows++;
+  }
+
+  /** How often a row was damaged, over the whole life of the disk. */
+  public long damagedRows() {
+    return damagedRows;
   }
 
   /** Ends each {@link Flaw#PASSING_ERROR}. */
@@ -638,6 +646,7 @@ public final class SimDisk {
       bytes += ROW_COST_BYTES + (header ? 0 : group.entry(i).header().payloadBytes());
       if (i == index || (bytes <= BLOCK_BYTES && filter.mayHarm(group.groupId(), i))) {
         group.harm(i, header, Flaw.WRONG_BYTES);
+        damagedRows++;
       }
     }
   }

@@ -3,6 +3,7 @@ package dev.almadia.simulation.disk;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
+import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.core.log.TermRun;
@@ -19,6 +20,7 @@ import dev.almadia.storage.LogDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -249,6 +251,12 @@ public final class SimLogStore implements LogStore {
       index++;
     }
     return ranges;
+  }
+
+  @Override
+  public Optional<Checkpoint> checkpoint(long groupId) {
+    checkOpen();
+    return Optional.ofNullable(disk.find(groupId)).map(StoredGroup::checkpoint);
   }
 
   @Override

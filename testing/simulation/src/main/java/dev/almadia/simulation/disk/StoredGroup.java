@@ -187,6 +187,15 @@ public final class StoredGroup {
     return isEntryBad(index) || isHeaderBad(index);
   }
 
+  /** Whether it has the entry's bytes, even if the device refuses to read them for a while. */
+  public boolean hasIntact(EntryId id) {
+    long index = id.index();
+    return holds(index)
+        && termAt(index) == id.term()
+        && entry(index).kind() != EntryKind.LOST
+        && (!isEntryBad(index) || entryFlaw(index) == Flaw.PASSING_ERROR);
+  }
+
   /** Why the row of the whole entry is unreadable; null if it is readable. */
   public @Nullable Flaw entryFlaw(long index) {
     return badEntries.isEmpty() ? null : badEntries.get(entry(index).id());

@@ -17,17 +17,19 @@
  *       considers clean. A store that does not rewrite it loses it at the next power loss, from
  *       below synced rounds, and no longer opens.
  *   <li>Full disk: free space drops at once. Writes that do not fit fail, and so does a start.
- *   <li>Bit flip: reads of the rows in that block return CORRUPT. A start reads the last entry, the
- *       first and last header, the headers needed for term runs and commit index, and all entries
- *       after the commit index. Corruption there marks the Raft group as damaged. Other corruption
- *       is detected when it is read.
+ *   <li>Damage: an entry has one row for all of it, and one for its header. A {@link
+ *       dev.almadia.simulation.disk.Flaw} makes either unreadable. A start reads the last entry,
+ *       the first header, the headers needed for term runs and commit index, and all entries after
+ *       the commit index. Damage there keeps the replica from running. Other damage is found by a
+ *       read or by the scrub.
+ *   <li>Repair: it is part of a round, so a power loss may bring the damage back.
  *   <li>Corrupt write-ahead log: the store does not open until the disk is wiped.
  *   <li>Wipe: the disk is empty, has a new incarnation and no cluster id.
  * </ul>
  *
  * <p>Not modelled: loss of the last synced rounds, which the real store cannot detect (see its
  * README); corruption hidden by the page cache; blocks with rows of several Raft groups; background
- * compactions that hit corruption and stop writes; read errors of the device.
+ * compactions that hit corruption and stop writes; damage in the rows of votes and checkpoints.
  *
  * <p>Tests compare the two stores. Both run the same random rounds, restarts, kills and power
  * losses against a simple model, and both reject the same contract violations. Real processes,

@@ -111,7 +111,15 @@ final class QuorumGuard {
     SimDisk disk = cluster.broker(ReplicaId.broker(replicaId)).disk();
     StoredGroup stored = disk.find(groupId);
     return stored != null
+        && stored.badIndexes().isEmpty()
         && !harmed.contains(ReplicaId.broker(replicaId))
+        && hasReplica(disk, groupId, replicaId);
+  }
+
+  /** Whether the disk has this replica, and has forgotten none of its promises. */
+  static boolean hasReplica(SimDisk disk, long groupId, int replicaId) {
+    StoredGroup stored = disk.find(groupId);
+    return stored != null
         && !disk.isPutBack()
         && !disk.isLogDamaged()
         && !stored.hardState().isForgotten()

@@ -40,6 +40,7 @@ public final class Scenario {
   private boolean isSecure;
   private List<Long> trimPausesMillis = List.of();
   private boolean onlyMoves;
+  private boolean hasEveryKind;
   private double rollingShare;
   private Resenders resendersMax = Resenders.NONE;
   private Consumers consumersMax = Consumers.NONE;
@@ -100,6 +101,12 @@ public final class Scenario {
 
   Scenario lasting(long millis) {
     faultMillis = millis;
+    return this;
+  }
+
+  /** Each seed draws its faults from all kinds, instead of from a few. */
+  Scenario withEveryKind() {
+    hasEveryKind = true;
     return this;
   }
 
@@ -239,10 +246,10 @@ public final class Scenario {
    */
   public FaultPlan plan(SimRandom random, FaultShape shape, Set<String> named) {
     long nanos = faultMillis * NANOS_PER_MILLI;
-    if (named.isEmpty()) {
+    if (named.isEmpty() && !hasEveryKind) {
       return FaultPlan.draw(random, shape, kinds, intensity, nanos);
     }
-    List<FaultKind> wanted = FaultKinds.named(named);
+    List<FaultKind> wanted = named.isEmpty() ? kinds : FaultKinds.named(named);
     return FaultPlan.drawAllOf(random, shape, wanted, intensity, nanos);
   }
 

@@ -185,6 +185,7 @@ public final class Scenarios {
               .with(ClusterHints.members(3, 3, 5))
               .with(Ending.HEAL_ALL),
           SwapScenario.create(),
+          DamageScenario.create(),
           Scenario.of(
                   "journals",
                   "journals and metadata are damaged; they are set aside, repaired or rebuilt",

@@ -12,10 +12,12 @@ import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Makes one call at a time, and runs the cluster until it has ended. */
 public final class Calls {
@@ -78,6 +80,16 @@ public final class Calls {
 
   public void await(String rule, BooleanSupplier holds) {
     boolean unused = until(rule, () -> holds.getAsBoolean() ? Optional.of(true) : Optional.empty());
+  }
+
+  /** Waits until nothing is named as missing. */
+  public void awaitNone(String rule, Supplier<@Nullable String> missing) {
+    await(
+        rule,
+        () -> {
+          lastError = Objects.requireNonNullElse(missing.get(), "");
+          return lastError.isEmpty();
+        });
   }
 
   public <R> R until(String rule, Supplier<Optional<R>> attempt) {

@@ -176,7 +176,7 @@ class ContractTest {
 
   @Test
   void takesADamagedGroupAsALaterLifeOrNotAtAll() {
-    assertThat(disk.flipBit((groupId, index) -> index == 5)).isTrue();
+    disk.damagePayload(1, 5, Flaw.WRONG_BYTES);
     store.close();
     SimLogStore again = disk.open();
     TestRounds later = new TestRounds();
@@ -190,7 +190,7 @@ class ContractTest {
 
   @Test
   void refusesADamagedGroupInTheLifeThatItHad() {
-    assertThat(disk.flipBit((groupId, index) -> index == 5)).isTrue();
+    disk.damagePayload(1, 5, Flaw.WRONG_BYTES);
     store.close();
     SimLogStore again = disk.open();
     assertThatThrownBy(() -> again.write(new TestRounds().synced(create(1, 1))))

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.disk;
 
+import dev.almadia.raft.store.Repair;
+import java.util.Set;
+import java.util.HashSet;
+import dev.almadia.raft.store.WriteRound;
 import static dev.almadia.simulation.disk.TestRounds.append;
 import static dev.almadia.simulation.disk.TestRounds.commit;
 import static dev.almadia.simulation.disk.TestRounds.create;
@@ -278,7 +282,8 @@ class SimDiskTest {
     }
     assertThat(store.read(1, 1, 4, Long.MAX_VALUE)).hasSize(4);
     assertThat(store.read(1, 6, 9, Long.MAX_VALUE)).hasSize(4);
-    assertFails(() -> store.read(1, 4, 5, Long.MAX_VALUE), Reason.CORRUPT);
+    assertThat(store.read(1, 4, 9, Long.MAX_VALUE)).hasSize(1);
+assertFails(() -> store.read(1, 5, 9, Long.MAX_VALUE), Reason.CORRUPT);
     assertFails(() -> store.digest(1, 1, 9), Reason.CORRUPT);
     assertThat(store.read(2, 1, 9, Long.MAX_VALUE)).hasSize(9);
     // Committed and not the last: nothing of it is read at the start.
@@ -327,13 +332,55 @@ class SimDiskTest {
     assertThat(groups.get(0).damage()).isNull();
     assertThat(groups.get(1).log()).isNull();
     assertThat(groups.get(1).damage()).contains("group 1, index 6");
-    assertFails(() -> next.header(1, 1), Reason.CORRUPT);
+    assertThat(next.read(1, 1, 9, Long.MAX_VALUE)).hasSize(5);
     assertThatThrownBy(() -> next.write(rounds.synced(append(1, 1, 10, 10))))
         .isInstanceOf(ContractBroken.class);
     assertThat(disk.contractBroken()).hasMessageContaining("is damaged");
   }
 
   @Test
+void aPowerLossThatTakesARepairBringsTheDamageBack() {
+  Set<Boolean> outcomes = new HashSet<>();
+  for (long seed = 1; seed <= 20; seed++) {
+    disk = diskOf(seed);
+    SimLogStore store = reopen();
+    store.write(rounds.synced(create(1)));
+    store.write(rounds.synced(append(1, 1, 1, 3)));
+    disk.damagePayload(1, 2, Flaw.BAD_SECTOR);
+    long before = store.syncedRound();
+    store.write(repairOf(disk.find(1).entry(2)));
+    assertThat(disk.find(1).badIndexes()).isEmpty();
+
+    disk.powerLoss();
+
+    assertThat(disk.find(1).isBad(2)).isEqualTo(disk.syncedRound() == before);
+    outcomes.add(disk.find(1).isBad(2));
+  }
+  assertThat(outcomes).hasSize(2);
+}
+
+@Test
+void aGroupIsRestoredAgainOnlyAfterARepairWithTheSameEntry() {
+  SimLogStore store = disk.open();
+  store.write(rounds.synced(create(1)));
+  store.write(rounds.synced(append(1, 1, 1, 3)));
+  disk.damagePayload(1, 3, Flaw.BAD_SECTOR);
+  disk.processEnds();
+  SimLogStore next = reopen();
+
+  next.write(repairOf(entries(1, 2, 3, 3).get(0)));
+  assertThat(next.restore(1).damage()).contains("index 3: input/output error");
+
+  next.write(repairOf(disk.find(1).entry(3)));
+  assertThat(next.restore(1).damage()).isNull();
+  next.write(rounds.synced(append(1, 1, 4, 4)));
+}
+
+private WriteRound repairOf(Entry copy) {
+  return new WriteRound(rounds.unsynced().number(), List.of(), false, List.of(new Repair(1, disk.find(1).selfId(), List.of(copy))));
+}
+
+@Test
   void entriesWrittenAnewAreWhole() {
     SimLogStore store = disk.open();
     store.write(rounds.synced(create(1)));

@@ -24,6 +24,7 @@ public final class FaultKinds {
       Stream.of(
               forTransactions(),
               JournalFaults.all(),
+              DamageFaults.all(),
               SwapFaults.all(),
               GroupFaults.all(),
               AccessFaults.all(),

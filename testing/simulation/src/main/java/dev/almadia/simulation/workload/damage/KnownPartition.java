@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.simulation.workload.damage;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.core.segment.SegmentIndex;
+import dev.almadia.broker.partition.core.segment.SegmentReader;
+import dev.almadia.internal.v1.Segment;
+import dev.almadia.simulation.cluster.ClusterOptions;
+import dev.almadia.simulation.cluster.Convergence;
+import dev.almadia.simulation.cluster.SimCluster;
+import dev.almadia.simulation.disk.Flaw;
+import dev.almadia.simulation.disk.SimDisk;
+import dev.almadia.simulation.disk.SimSegments;
+import dev.almadia.simulation.disk.StoredGroup;
+import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.simulation.workload.Calls;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.RecordSet;
+import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.VerifyPartitionRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A new partition for one script, which knows each acknowledged record and where it is stored. */
+final class KnownPartition {
+  static final String TOPIC = "damaged";
+  private static final long ROLL_MILLIS = 6_000;
+
+  private final SimCluster cluster;
+  private final SimRandom random;
+  private final Calls calls;
+  private final List<Integer> brokers;
+  private final long groupId;
+  private final int paddingBytes;
+  private final NavigableMap<Long, ByteString> values = new TreeMap<>();
+
+  /**
+   * The records under one checksum: an entry of the log, or a block of a segment.
+   *
+   * @param place the entry's index, or a position in the segment's file
+   */
+  record Piece(long fromOffset, long toOffset, @Nullable String segment, long place) {}
+
+  /** Creates it. The first broker is its preferred leader. */
+  KnownPartition(SimCluster cluster, SimRandom random, Calls calls, List<Integer> brokers) {
+    this.cluster = cluster;
+    this.random = random;
+    this.calls = calls;
+    this.brokers = brokers;
+    var unused = calls.createTopic(TOPIC, List.of(brokers));
+    this.groupId =
+        Objects.requireNonNull(cluster.image().topic(TOPIC)).partitions().get(0).raftGroupId();
+    ClusterOptions options = cluster.world().options();
+    this.paddingBytes = options.rolls() ? (int) options.segments().bytes() / 10 : 0;
+  }
+
+  long groupId() {
+    return groupId;
+  }
+
+  List<Integer> brokers() {
+    return brokers;
+  }
+
+  /** The acknowledged values by offset. */
+  NavigableMap<Long, ByteString> values() {
+    return values;
+  }
+
+  /** Writes so many batches of a few records. */
+  void write(int batches) {
+    for (int batch = 0; batch < batches; batch++) {
+      ProduceRequest.Builder request = ProduceRequest.newBuilder().setTopic(TOPIC).setPartition(0);
+      RecordSet.Builder records = request.getBatchBuilder().getRecordsBuilder();
+      for (int left = random.between(1, 3); left > 0; left--) {
+        records
+            .addRecordsBuilder()
+            .setValue(ByteString.copyFromUtf8(random.nextLong() + "x".repeat(paddingBytes)));
+      }
+      long offset = calls.write(request.build());
+      for (int i = 0; i < records.getRecordsCount(); i++) {
+        values.put(offset + i, records.getRecords(i).getValue());
+      }
+    }
+  }
+
+  /** Waits until the running brokers have equal logs, and have rolled what is due. */
+  void rest() {
+    cluster.runFor(paddingBytes > 0 ? ROLL_MILLIS : 0);
+    List<Integer> up = cluster.deployed().stream().filter(id -> cluster.broker(id).isUp()).toList();
+    calls.awaitNone("logs become equal at rest", Convergence.atRest(cluster, up)::missing);
+  }
+
+  StoredGroup log(int broker) {
+    return Objects.requireNonNull(cluster.broker(broker).disk().find(groupId));
+  }
+
+  /** The pieces of an undamaged replica, in random order. No record in them is stored twice. */
+  List<Piece> pieces(int broker) {
+    List<Piece> pieces = new ArrayList<>();
+    StoredGroup log = log(broker);
+    long offset = log.origin().start().nextOffset();
+    long rolledOffset = 0;
+    for (Segment segment : cluster.world().invariants().segments().of(groupId).segments()) {
+      if (segment.getEndOffset() <= offset) {
+        addBlocks(cluster.broker(broker).disk().segments(), segment, pieces);
+      }
+      rolledOffset = segment.getEndOffset();
+    }
+    for (long index = log.firstIndex(); index <= log.lastIndex(); index++) {
+      long next = log.entry(index).nextOffset();
+      if (next > offset && offset >= rolledOffset) {
+        add(new Piece(offset, next, null, index), pieces);
+      }
+      offset = next;
+    }
+    return pieces;
+  }
+
+  private void addBlocks(SimSegments files, Segment segment, List<Piece> pieces) {
+    long[] lastByteRead = {0};
+    SegmentReader.Source file =
+        (at, length) -> {
+          lastByteRead[0] = at + length - 1;
+          return files.read(groupId, segment.getName(), at, length);
+        };
+    SegmentReader reader = new SegmentReader(segment, SegmentIndex.read(segment, file), file);
+    long offset = segment.getFirstOffset();
+    while (reader.hasRecordsFrom(offset)) {
+      List<SegmentReader.Batch> block = reader.read(offset, 1);
+      long next = block.get(block.size() - 1).nextOffset();
+      add(new Piece(offset, next, segment.getName(), lastByteRead[0]), pieces);
+      offset = next;
+    }
+  }
+
+  private void add(Piece piece, List<Piece> pieces) {
+    pieces.add(random.between(0, pieces.size()), piece);
+  }
+
+  /** Damages a broker's copy for good, if it has one. */
+  void damage(int broker, Piece piece) {
+    SimDisk disk = cluster.broker(broker).disk();
+    Flaw flaw = random.pick(List.of(Flaw.WRONG_BYTES, Flaw.BAD_SECTOR));
+    String segment = piece.segment();
+    cluster
+        .world()
+        .trace()
+        .note(broker, "is damaged:", "group " + groupId + ", " + piece + ", " + flaw);
+    if (segment == null && log(broker).holds(piece.place())) {
+      disk.damagePayload(groupId, piece.place(), flaw);
+    } else if (segment != null
+        && disk.segments().names().contains(new SimSegments.Name(groupId, segment))) {
+      disk.segments().damage(groupId, segment, (int) piece.place(), flaw);
+    }
+  }
+
+  /** Has all replicas read all that they store, so that no script waits for the scrub. */
+  void verify() {
+    var unused =
+        calls.once(
+            TopicServiceGrpc.getVerifyPartitionMethod(),
+            VerifyPartitionRequest.newBuilder().setTopic(TOPIC).build());
+  }
+
+  /** The highest term on any disk. */
+  long term() {
+    return cluster.brokers().stream()
+        .flatMap(broker -> Stream.ofNullable(broker.disk().find(groupId)))
+        .mapToLong(log -> log.hardState().term())
+        .max()
+        .orElse(0);
+  }
+}
