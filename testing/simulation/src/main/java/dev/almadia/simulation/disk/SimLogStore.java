@@ -9,6 +9,7 @@ import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.core.log.TermRun;
 import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.GroupWrite;
+import dev.almadia.raft.store.LogExtent;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.Probe;
 import dev.almadia.raft.store.RestoredGroup;
@@ -255,8 +256,22 @@ public final class SimLogStore implements LogStore {
 
   @Override
   public Optional<Checkpoint> checkpoint(long groupId) {
+    return present(groupId).map(StoredGroup::checkpoint);
+  }
+
+  private Optional<StoredGroup> present(long groupId) {
     checkOpen();
-    return Optional.ofNullable(disk.find(groupId)).map(StoredGroup::checkpoint);
+    return Optional.ofNullable(disk.find(groupId)).filter(group -> !group.isDestroyed());
+  }
+
+  @Override
+  public long term(long groupId) {
+    return present(groupId).map(group -> group.hardState().term()).orElse(0L);
+  }
+
+  @Override
+  public Optional<LogExtent> extent(long groupId) {
+    return present(groupId).map(group -> new LogExtent(group.firstIndex(), group.lastIndex()));
   }
 
   @Override

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.disk;
 
-import dev.almadia.raft.store.Repair;
-import java.util.Set;
-import java.util.HashSet;
-import dev.almadia.raft.store.WriteRound;
 import static dev.almadia.simulation.disk.TestRounds.append;
 import static dev.almadia.simulation.disk.TestRounds.commit;
 import static dev.almadia.simulation.disk.TestRounds.create;
@@ -17,12 +13,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.HardState;
+import dev.almadia.raft.store.Repair;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
+import dev.almadia.raft.store.WriteRound;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -283,7 +283,7 @@ class SimDiskTest {
     assertThat(store.read(1, 1, 4, Long.MAX_VALUE)).hasSize(4);
     assertThat(store.read(1, 6, 9, Long.MAX_VALUE)).hasSize(4);
     assertThat(store.read(1, 4, 9, Long.MAX_VALUE)).hasSize(1);
-assertFails(() -> store.read(1, 5, 9, Long.MAX_VALUE), Reason.CORRUPT);
+    assertFails(() -> store.read(1, 5, 9, Long.MAX_VALUE), Reason.CORRUPT);
     assertFails(() -> store.digest(1, 1, 9), Reason.CORRUPT);
     assertThat(store.read(2, 1, 9, Long.MAX_VALUE)).hasSize(9);
     // Committed and not the last: nothing of it is read at the start.
@@ -339,48 +339,52 @@ assertFails(() -> store.read(1, 5, 9, Long.MAX_VALUE), Reason.CORRUPT);
   }
 
   @Test
-void aPowerLossThatTakesARepairBringsTheDamageBack() {
-  Set<Boolean> outcomes = new HashSet<>();
-  for (long seed = 1; seed <= 20; seed++) {
-    disk = diskOf(seed);
-    SimLogStore store = reopen();
+  void aPowerLossThatTakesARepairBringsTheDamageBack() {
+    Set<Boolean> outcomes = new HashSet<>();
+    for (long seed = 1; seed <= 20; seed++) {
+      disk = diskOf(seed);
+      SimLogStore store = reopen();
+      store.write(rounds.synced(create(1)));
+      store.write(rounds.synced(append(1, 1, 1, 3)));
+      disk.damagePayload(1, 2, Flaw.BAD_SECTOR);
+      long before = store.syncedRound();
+      store.write(repairOf(disk.find(1).entry(2)));
+      assertThat(disk.find(1).badIndexes()).isEmpty();
+
+      disk.powerLoss();
+
+      assertThat(disk.find(1).isBad(2)).isEqualTo(disk.syncedRound() == before);
+      outcomes.add(disk.find(1).isBad(2));
+    }
+    assertThat(outcomes).hasSize(2);
+  }
+
+  @Test
+  void aGroupIsRestoredAgainOnlyAfterARepairWithTheSameEntry() {
+    SimLogStore store = disk.open();
     store.write(rounds.synced(create(1)));
     store.write(rounds.synced(append(1, 1, 1, 3)));
-    disk.damagePayload(1, 2, Flaw.BAD_SECTOR);
-    long before = store.syncedRound();
-    store.write(repairOf(disk.find(1).entry(2)));
-    assertThat(disk.find(1).badIndexes()).isEmpty();
+    disk.damagePayload(1, 3, Flaw.BAD_SECTOR);
+    disk.processEnds();
+    SimLogStore next = reopen();
 
-    disk.powerLoss();
+    next.write(repairOf(entries(1, 2, 3, 3).get(0)));
+    assertThat(next.restore(1).damage()).contains("index 3: input/output error");
 
-    assertThat(disk.find(1).isBad(2)).isEqualTo(disk.syncedRound() == before);
-    outcomes.add(disk.find(1).isBad(2));
+    next.write(repairOf(disk.find(1).entry(3)));
+    assertThat(next.restore(1).damage()).isNull();
+    next.write(rounds.synced(append(1, 1, 4, 4)));
   }
-  assertThat(outcomes).hasSize(2);
-}
 
-@Test
-void aGroupIsRestoredAgainOnlyAfterARepairWithTheSameEntry() {
-  SimLogStore store = disk.open();
-  store.write(rounds.synced(create(1)));
-  store.write(rounds.synced(append(1, 1, 1, 3)));
-  disk.damagePayload(1, 3, Flaw.BAD_SECTOR);
-  disk.processEnds();
-  SimLogStore next = reopen();
+  private WriteRound repairOf(Entry copy) {
+    return new WriteRound(
+        rounds.unsynced().number(),
+        List.of(),
+        false,
+        List.of(new Repair(1, disk.find(1).selfId(), List.of(copy))));
+  }
 
-  next.write(repairOf(entries(1, 2, 3, 3).get(0)));
-  assertThat(next.restore(1).damage()).contains("index 3: input/output error");
-
-  next.write(repairOf(disk.find(1).entry(3)));
-  assertThat(next.restore(1).damage()).isNull();
-  next.write(rounds.synced(append(1, 1, 4, 4)));
-}
-
-private WriteRound repairOf(Entry copy) {
-  return new WriteRound(rounds.unsynced().number(), List.of(), false, List.of(new Repair(1, disk.find(1).selfId(), List.of(copy))));
-}
-
-@Test
+  @Test
   void entriesWrittenAnewAreWhole() {
     SimLogStore store = disk.open();
     store.write(rounds.synced(create(1)));
