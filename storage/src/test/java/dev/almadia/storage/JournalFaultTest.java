@@ -9,13 +9,18 @@ import static dev.almadia.storage.TestLog.unsynced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
@@ -113,34 +118,65 @@ class JournalFaultTest {
   }
 
   @Test
-  void refusesAFlipOfAnyByteBeforeTheLastTwoRounds() throws IOException {
+  void aWrongByteBeforeTheLastTwoRoundsIsNeverTakenForATornEnd() throws IOException {
     Image image = write(30, 2000, 30, RARE_MARKS);
     Path journal = image.journal();
     byte[] whole = Files.readAllBytes(journal);
 
+    long last = scan(image);
+    BitSet payloads = new BitSet();
+    for (Entry entry : entries(1, 1, 1, 30, 2000)) {
+      int start = (int) Image.find(journal, entry.payload());
+      payloads.set(start, start + 2000);
+    }
     for (int at = 0; at < ends.get(28); at += at < 700 ? 1 : 61) {
       byte[] harmed = whole.clone();
-      harmed[at] ^= 0x04;
+      harmed[at] ^= 0x44;
       Files.write(journal, harmed);
-      assertThat(scan(image)).as("flip at %s", at).isEqualTo(-1);
+      assertThat(scan(image)).as("flip at %s", at).isEqualTo(payloads.get(at) ? last : -1);
     }
     Files.write(journal, whole);
     Image harmed = copy(image);
-    Image.flip(harmed.journal(), ends.get(10) + 100);
+    Image.blank(harmed.journal(), ends.get(10), 8);
     assertRefused(harmed, harmed.journal() + " at byte " + ends.get(10));
+  }
+
+  @Test
+  void aFlippedBitCostsNothingEvenInTheLastRound() {
+    Image image = write(10, 500, 10, RARE_MARKS);
+    Image.flip(image.journal(), ends.get(3) + 200);
+    Image.flip(image.journal(), ends.get(9) + 200);
+    assertThat(entriesIn(image)).isEqualTo(10);
+  }
+
+  @Test
+  void aDamagedPayloadCostsOnlyItsEntryAndOnlyWhileItLasts() throws IOException {
+    Image image = write(10, 500, 10, StoreOptions.small().withMarkRounds(1));
+    Path journal = image.journal();
+    byte[] whole = Image.contentOf(journal);
+    Image.blank(journal, ends.get(3) + 200, 100);
+    try (FileChannel file = FileChannel.open(journal, StandardOpenOption.WRITE);
+        RocksLogStore store = RocksLogStore.open(image.root(), RARE_MARKS)) {
+      assertThatThrownBy(() -> store.read(1, 4, 4, 1)).hasMessageContaining("checksum");
+      assertThat(store.read(1, 5, 10, Long.MAX_VALUE)).hasSize(6);
+
+      SafeFiles.writeFully(file, ByteBuffer.wrap(whole), 0);
+
+      assertThat(store.read(1, 1, 10, Long.MAX_VALUE)).hasSize(10);
+    }
   }
 
   @Test
   void opensWithoutALastRoundThatIsDamaged() {
     Image image = write(10, 500, 10, RARE_MARKS);
-    Image.flip(image.journal(), ends.get(9) + 200);
+    Image.blank(image.journal(), ends.get(9) + 200, 8);
     assertThat(entriesIn(image)).isEqualTo(9);
   }
 
   @Test
   void refusesADamagedLastRoundThatIsMarked() {
     Image image = write(10, 500, 10, StoreOptions.small().withMarkRounds(1));
-    Image.flip(image.journal(), ends.get(9) + 200);
+    Image.blank(image.journal(), ends.get(9), 8);
     assertRefused(image, "at byte " + ends.get(9));
   }
 
@@ -256,7 +292,7 @@ class JournalFaultTest {
     String older = logs.get(0).getFileName().toString();
 
     Image flipped = copy(image);
-    Image.flip(flipped.journals().get(0), 50_000);
+    Image.blank(flipped.journals().get(0), 59_000, 4096);
     assertRefused(flipped, older + " at byte");
     Image cutAtRound = copy(image);
     Image.cut(cutAtRound.journals().get(0), 0);
@@ -285,7 +321,7 @@ class JournalFaultTest {
                   dev.almadia.raft.core.EntryKind.DATA, 1, 1, forged));
       store.write(unsynced(append(1, List.of(entry))));
       harmed = Image.of(victim, temp.resolve("harmed"));
-      Image.flip(harmed.journal(), before + 20);
+      Image.blank(harmed.journal(), before, 8);
     }
     assertThat(entriesIn(harmed)).isZero();
   }

@@ -44,7 +44,7 @@ class StoreRepairTest {
 
   @TempDir Path temp;
 
-  /** Writes each round, and flips a byte in those with these numbers. */
+  /** Writes each round, and wipes the start of those with these numbers. */
   private Path damage(List<WriteRound> rounds, int... damaged) {
     Path root = temp.resolve("data");
     List<Long> starts = new ArrayList<>();
@@ -57,12 +57,12 @@ class StoreRepairTest {
       journal = store.journal().path();
     }
     for (int number : damaged) {
-      Image.flip(journal, starts.get(number) + RoundStamp.BYTES - 1);
+      Image.blank(journal, starts.get(number), Long.BYTES);
     }
     return root;
   }
 
-  private static Map<Long, StoreRepair.Group> repair(Path root, boolean isTrial, Runnable prepare) {
+  static Map<Long, StoreRepair.Group> repair(Path root, boolean isTrial, Runnable prepare) {
     try (DataDirectory directory = DataDirectory.openExisting(root);
         StoreRepair repair =
             StoreRepair.open(
@@ -115,7 +115,7 @@ class StoreRepairTest {
         new Checkpoint(new EntryId(1, index), new byte[] {(byte) index}));
   }
 
-  private static Map<Path, String> contentOf(Path root) throws IOException {
+  static Map<Path, String> contentOf(Path root) throws IOException {
     Map<Path, String> content = new TreeMap<>();
     try (Stream<Path> files = Files.walk(root)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
@@ -315,9 +315,34 @@ class StoreRepairTest {
   }
 
   @Test
-  void aDamagedManifestIsRefused() throws IOException {
+  void aRepairThatIsKilledAtItsLastStepReportsTheSameLossAgain() throws IOException {
+    Path root =
+        damage(
+            List.of(
+                synced(create(1, ALONE)), synced(add(1, 1, 1, 1, 0)), synced(add(1, 1, 2, 10, 1))),
+            1);
+    CrashPoints kill =
+        (step, done) -> {
+          if (step == DurableStep.MARK_WRITE) {
+            throw new IllegalStateException("killed");
+          }
+        };
+    try (DataDirectory directory = DataDirectory.openAny(root, kill);
+        StoreRepair repair =
+            StoreRepair.open(directory, OPTIONS, new StoreRepair.Order(STATE_GROUP, null, false))) {
+      assertThatThrownBy(() -> repair.commit(() -> {})).hasMessage("killed");
+    }
+
+    assertThat(repair(root, false, () -> {}).get(1L).lostEntries()).isEqualTo(10);
+
+    assertThat(SetAside.usage(root).asideFolders()).isOne();
+    assertThat(restore(root)).containsOnlyKeys(1L);
+  }
+
+  @Test
+  void aStoreWithoutAnyFileIsRefused() throws IOException {
     Path root = damage(List.of(synced(create(1))));
-    Files.delete(root.resolve("store/CURRENT"));
+    Recovery.deleteTree(root.resolve("store"));
 
     assertThatThrownBy(() -> repair(root, true, () -> {}))
         .hasMessageContaining("does not open")

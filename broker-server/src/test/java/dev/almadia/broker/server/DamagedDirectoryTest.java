@@ -42,21 +42,22 @@ class DamagedDirectoryTest {
     return folder.resolve("broker-" + broker);
   }
 
-  /** Flips a bit in the first occurrence of a text in each file of this kind. */
-  private void flip(int broker, String suffix, String text) throws IOException {
-    int flipped = 0;
+  /** Wipes the start of the first round with a text. A start would correct a single bit. */
+  private void wipeRound(int broker, String text) throws IOException {
+    int wiped = 0;
     try (Stream<Path> files = Files.walk(data(broker), 2)) {
-      for (Path file : files.filter(one -> one.toString().endsWith(suffix)).toList()) {
+      for (Path file : files.filter(one -> one.toString().endsWith(".journal")).toList()) {
         byte[] content = Files.readAllBytes(file);
-        int at = new String(content, StandardCharsets.ISO_8859_1).indexOf(text);
+        String all = new String(content, StandardCharsets.ISO_8859_1);
+        int at = all.lastIndexOf("ALMAROUN", all.indexOf(text));
         if (at >= 0) {
-          content[at] ^= 1;
+          content[at] = 0;
           Files.write(file, content);
-          flipped++;
+          wiped++;
         }
       }
     }
-    assertThat(flipped).isPositive();
+    assertThat(wiped).isPositive();
   }
 
   private RepairPlan repair(int broker) {
@@ -107,7 +108,7 @@ class DamagedDirectoryTest {
 
       // Broker 3 is needed, so only a repair helps.
       cluster.stop(3);
-      flip(3, ".journal", "a shared record");
+      wipeRound(3, "a shared record");
       await()
           .untilAsserted(
               () ->
@@ -199,7 +200,7 @@ class DamagedDirectoryTest {
       produce(cluster.channel(1), "one", 0, "a lost record");
       BrokerClusterTest.commit(cluster.channel(1), "one", 2);
       cluster.kill(1);
-      flip(1, ".journal", "a lost record");
+      wipeRound(1, "a lost record");
       assertThat(repair(1).losesData()).isTrue();
 
       cluster.start(1);
@@ -218,7 +219,7 @@ class DamagedDirectoryTest {
       produce(cluster.channel(1), "two", 0, "second record");
       cluster.stop(1);
       cluster.stop(2);
-      flip(1, ".journal", "first record");
+      wipeRound(1, "first record");
       Files.delete(data(2).resolve("synced.mark"));
       for (int broker = 1; broker <= 2; broker++) {
         assertThat(repair(broker).losesData()).isFalse();
@@ -259,7 +260,7 @@ class DamagedDirectoryTest {
       long term =
           cluster.runningBroker(1).raft().view(MetadataImage.FIRST_PARTITION_RAFT_GROUP).term();
       cluster.kill(1);
-      flip(1, ".journal", "forgotten");
+      wipeRound(1, "forgotten");
 
       RepairPlan plan = repair(1);
 
