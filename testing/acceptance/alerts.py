@@ -376,7 +376,7 @@ class Faults:
                 file.write(bytes([piece[0] ^ 16]))
         self.client.call("TopicService/VerifyPartition", topic="archive")
         self.expect("REPLICA_DAMAGED")
-        wait_until(lambda: self.cluster.cli("partitions", "verify", "archive", check=False).returncode == 0, "the replica is rebuilt", 60)
+        wait_until(lambda: self.cluster.cli("partitions", "verify", "archive", check=False).returncode == 0, "the replica is repaired", 60)
 
     def kill_broker(self) -> None:
         """Broker 3 dies with the only replica of a partition, in which a transaction has staged a record."""

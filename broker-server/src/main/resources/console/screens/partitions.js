@@ -24,8 +24,10 @@ import { findingsOf } from './health.js';
 const NOTABLE_LAG_ENTRIES = 100;
 
 /** @param {Api.ReplicaState} replica */
-function replicaBadge({ brokerId, role, reachable, lagEntries, problem }) {
+function replicaBadge({ brokerId, role, reachable, lagEntries, problem, damage }) {
   if (!reachable) return badge(`#${brokerId} unreachable`, 'bad');
+  // The finding above the table names the offsets and the file.
+  if (problem && damage?.length) return badge(`#${brokerId} damaged`, 'bad');
   if (problem) return badge(`#${brokerId} ${problem}`, 'bad');
   if (num(lagEntries) > NOTABLE_LAG_ENTRIES) return badge(`#${brokerId} is ${formatCount(lagEntries)} entries behind`, 'warn');
   return badge(`#${brokerId} ${enumWords(role)}`, role === 'REPLICA_ROLE_LEADER' ? 'accent' : 'neutral');

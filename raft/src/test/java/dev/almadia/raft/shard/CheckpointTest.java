@@ -52,7 +52,7 @@ class CheckpointTest {
   }
 
   private long savedIndex(int broker) {
-    Checkpoint checkpoint = cluster.broker(broker).store().checkpoint(GROUP);
+    Checkpoint checkpoint = cluster.broker(broker).store().checkpoint(GROUP).orElse(null);
     return checkpoint == null ? 0 : checkpoint.index();
   }
 
@@ -101,7 +101,7 @@ class CheckpointTest {
   @Test
   void aGroupThatFallsSilentLeavesNothingToLoadOrReplayAfterACrash() {
     MemoryCluster quiet = usualCluster(150);
-    assertThat(quiet.broker(2).store().checkpoint(GROUP)).isNull();
+    assertThat(quiet.broker(2).store().checkpoint(GROUP)).isEmpty();
 
     quiet.run(LateCheckpoints.DELAY_TICKS * RaftTimings.defaults().tickMillis() + 500);
 

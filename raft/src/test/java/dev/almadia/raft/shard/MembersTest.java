@@ -266,6 +266,33 @@ class MembersTest {
   }
 
   @Test
+  void aDamagedReplicaResumesWithItsLife() {
+    damage(3);
+    assertThat(cluster.broker(3).node().replicaId(GROUP)).isEqualTo(3);
+
+    CompletableFuture<Boolean> resumed = cluster.broker(3).node().resume(GROUP);
+    cluster.proposeAll(GROUP, 3);
+    cluster.runUntil("equal logs", 2_000, () -> cluster.isEven(GROUP, List.of(1, 2, 3)));
+
+    assertThat(resumed).isCompletedWithValue(true);
+    assertThat(cluster.broker(3).node().problem(GROUP)).isNull();
+  }
+
+  @Test
+  void aLaterLifeReplacesAReplicaThatResumesAtThatMoment() {
+    damage(3);
+    int again = ReplicaId.of(3, 1);
+
+    CompletableFuture<Boolean> resumed = cluster.broker(3).node().resume(GROUP);
+    cluster.join(GROUP, again);
+    target(1, 2, again);
+    awaitVoters(1, 2, again);
+
+    assertThat(resumed).isCompletedWithValue(true);
+    assertThat(view(3).selfId()).isEqualTo(again);
+  }
+
+  @Test
   void aDamagedReplicaIsDestroyedAndLeavesATombstone() {
     damage(3);
     cluster.broker(3).node().close(GROUP, true);

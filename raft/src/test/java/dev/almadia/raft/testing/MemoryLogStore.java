@@ -17,6 +17,7 @@ import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.LogReset;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.NewReplica;
+import dev.almadia.raft.store.Repair;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -108,6 +110,7 @@ public final class MemoryLogStore implements LogStore {
   private final List<WriteRound> unsynced = new ArrayList<>();
   private final Map<Long, String> damaged = new TreeMap<>();
   private final List<Consumer<WriteRound>> watchers = new ArrayList<>();
+  private final Set<List<Long>> badPayloads = new HashSet<>();
   private long lastNumber;
   private long writes;
   private long syncs;
@@ -133,6 +136,10 @@ public final class MemoryLogStore implements LogStore {
       check(write.reset() == null || round.sync(), "a reset without sync");
       replaceDamaged(write);
       apply(seen, write);
+    }
+    for (Repair repair : round.repairs()) {
+      check(round.sync(), "a repair without sync");
+      repair.entries().forEach(copy -> badPayloads.remove(List.of(repair.groupId(), copy.index())));
     }
     unsynced.add(round);
     writes++;
@@ -295,6 +302,18 @@ public final class MemoryLogStore implements LogStore {
     damaged.put(groupId, what);
   }
 
+  /** Reads of this entry fail until it is repaired. Its header stays readable. */
+  public void damagePayload(long groupId, long index) {
+    badPayloads.add(List.of(groupId, index));
+  }
+
+  /** The second try always succeeds. */
+  @Override
+  public RestoredGroup restore(long groupId) {
+    check(damaged.remove(groupId) != null, "group " + groupId + " has no fault");
+    return new RestoredGroup(groupId, log(group(groupId)));
+  }
+
   /** Is told of each round after it was written. */
   public void watch(Consumer<WriteRound> watcher) {
     watchers.add(watcher);
@@ -327,10 +346,9 @@ public final class MemoryLogStore implements LogStore {
     return stored == null ? 0 : stored.origin.start().index();
   }
 
-  /** The checkpoint of a group, null if it has none. */
-  public Checkpoint checkpoint(long groupId) {
-    Stored stored = seen.get(groupId);
-    return stored == null ? null : stored.checkpoint;
+  @Override
+  public Optional<Checkpoint> checkpoint(long groupId) {
+    return Optional.ofNullable(seen.get(groupId)).map(stored -> stored.checkpoint);
   }
 
   /** Entries of a group that a power loss would leave. */
@@ -396,10 +414,13 @@ public final class MemoryLogStore implements LogStore {
     Stored stored = group(groupId);
     List<Entry> found = new ArrayList<>();
     found.add(stored.at(fromIndex));
+    if (badPayloads.contains(List.of(groupId, fromIndex))) {
+      throw new StoreException(Reason.CORRUPT, "wrong checksum").at(fromIndex);
+    }
     long bytes = found.get(0).costBytes();
     for (long index = fromIndex + 1; index <= Math.min(toIndex, stored.lastIndex()); index++) {
       bytes += stored.at(index).costBytes();
-      if (bytes > maxBytes) {
+      if (bytes > maxBytes || badPayloads.contains(List.of(groupId, index))) {
         break;
       }
       found.add(stored.at(index));

@@ -15,6 +15,7 @@ import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.Probe;
 import dev.almadia.raft.store.Repair;
 import io.micrometer.core.instrument.Counter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +28,9 @@ import org.slf4j.LoggerFactory;
  */
 final class RepairPass {
   private static final Logger LOG = LoggerFactory.getLogger(RepairPass.class);
+
+  /** At further ranges, readers go on retrying. */
+  private static final long LAST_COPIES_MAX = 1000;
 
   /**
    * What all passes share.
@@ -50,6 +54,7 @@ final class RepairPass {
   private final int replicaId;
   private final List<Integer> donors;
   private final CompletableFuture<Ok> done = new CompletableFuture<>();
+  private final List<Damage> lastCopies = new ArrayList<>();
   private long nextIndex = 1;
   private long probeNanos;
   private long repairedEntries;
@@ -129,6 +134,9 @@ final class RepairPass {
         .thenCompose(
             choice -> {
               nextIndex = choice.nextIndex();
+              choice.withoutCopy().stream()
+                  .limit(LAST_COPIES_MAX - lastCopies.size())
+                  .forEach(lastCopies::add);
               List<Entry> copies = choice.chosen();
               return copies.isEmpty()
                   ? nothing()
@@ -154,6 +162,9 @@ final class RepairPass {
   }
 
   private void end() {
+    if (donors.size() > 1) {
+      shared.partitions().get(raftGroupId).unreadable().setLastCopies(lastCopies);
+    }
     if (hasRepaired()) {
       shared.meters().entries().increment((double) repairedEntries);
       shared.meters().bytes().increment((double) repairedBytes);

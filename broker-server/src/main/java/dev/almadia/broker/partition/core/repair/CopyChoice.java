@@ -9,6 +9,7 @@ import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.store.Damage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -114,6 +115,23 @@ public final class CopyChoice {
     }
     chosen.putAll(originals);
     return List.copyOf(chosen.values());
+  }
+
+  /** The entries for which every answer has no copy; none if an answer is missing. */
+  public List<Damage> withoutCopy() {
+    List<Damage> gaps = new ArrayList<>();
+    List<Long> ends =
+        new ArrayList<>(
+            chosen().stream().map(Entry::index).filter(index -> index < nextIndex).toList());
+    ends.add(nextIndex);
+    long fromIndex = range.fromIndex();
+    for (long end : ends) {
+      if (fromIndex < end) {
+        gaps.add(new Damage(range.groupId(), fromIndex, end - 1, range.cause()));
+      }
+      fromIndex = end + 1;
+    }
+    return isAnswerMissing ? List.of() : gaps;
   }
 
   /** Where the next choice begins. */
