@@ -70,7 +70,7 @@ class ReaderCore(Source):
 
     def _may_retry(self, error: AlmadiaError) -> bool:
         has_moved = error.reason == "OFFSET_OUT_OF_RANGE" and int(error.metadata.get("partition", -1)) in self._unread
-        return has_moved or super()._may_retry(error)
+        return (has_moved and "given_up" not in error.metadata) or super()._may_retry(error)
 
     def _take(self) -> Record | None:
         return None if self._is_stopped else next(self._records, None)

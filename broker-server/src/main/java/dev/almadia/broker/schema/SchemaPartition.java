@@ -162,6 +162,7 @@ final class SchemaPartition {
       page.addAllBatches(scan.batches()).setNextOffset(scan.nextOffset());
       list = scan.list();
       for (LostRange loss : scan.losses()) {
+        page.setEndsInLoss(loss.getToOffset() == scan.nextOffset());
         LOG.warn(
             "the schema registry lacks the changes at offsets {} to {}, which were given up",
             loss.getFromOffset(),

@@ -117,6 +117,10 @@ final class SegmentEntries {
     int first = log.random.nextInt(listed.size());
     Segment last = listed.get(Math.min(listed.size() - 1, first + log.random.nextInt(2)));
     Segment.Builder segment = segment(listed.get(first).getFirstOffset(), last.getEndOffset());
+    segment
+        .addLostBuilder()
+        .setFromOffset(last.getEndOffset() - 1)
+        .setToOffset(last.getEndOffset());
     segment.setUploaded(last.getUploaded()).getKeysBuilder().setKeys(log.random.nextInt(9));
     SegmentChange.Builder change = change().setSegment(segment);
     change

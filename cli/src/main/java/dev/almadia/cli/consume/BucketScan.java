@@ -3,7 +3,6 @@ package dev.almadia.cli.consume;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
-import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentIndex;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
@@ -142,8 +141,7 @@ final class BucketScan {
       offset = Math.min(toOffset, segment.getEndOffset());
     }
     Stream<RestoreGap> givenUp =
-        segments.stream()
-            .flatMap(segment -> LostRanges.from(segment, startOffset).stream())
+        saved.manifest().list().uploadedPart().losses().stream()
             .map(
                 loss ->
                     SavedPartition.gap(

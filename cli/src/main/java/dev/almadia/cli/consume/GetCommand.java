@@ -8,6 +8,7 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.schemas.Numbers;
 import dev.almadia.cli.schemas.SchemaHints;
+import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.v1.EncodeRequest;
@@ -85,7 +86,10 @@ public final class GetCommand extends ClientCommand {
         request.setKey(encoded.getData(0));
       }
       ReadRecord found =
-          client.reader().latest(request.build()).orElseThrow(() -> notFound(client, encoded));
+          client
+              .reader()
+              .latest(request.build(), this::warnOfLoss)
+              .orElseThrow(() -> notFound(client, encoded));
       RecordOutput output = new RecordOutput(console, form);
       if (printer.decodes()) {
         output.decodeWith(client.schemas()::decode);
@@ -94,6 +98,15 @@ public final class GetCommand extends ClientCommand {
       boolean unused = output.flush();
       return ExitCode.OK;
     }
+  }
+
+  private void warnOfLoss(long records) {
+    console
+        .err()
+        .println(
+            "almadia: the partition has lost "
+                + Units.records(records)
+                + " to damage, so this answer may be outdated");
   }
 
   private EncodeResponse encodeKey(AlmadiaClient client) {

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 
 /** Reads from one partition with single calls. Thread-safe. */
 public final class Reader {
@@ -86,8 +87,21 @@ public final class Reader {
 
   /** As {@link #latest(String, String)}, for a key of any bytes or in a named partition. */
   public Optional<ReadRecord> latest(GetLatestRequest request) {
+    return latest(request, lost -> {});
+  }
+
+  /**
+   * As {@link #latest(GetLatestRequest)}.
+   *
+   * @param onLoss gets the number of newer records that were given up after damage, if there are
+   *     any. One of them may have changed the key
+   */
+  public Optional<ReadRecord> latest(GetLatestRequest request, LongConsumer onLoss) {
     GetLatestResponse found =
         calls.read(ConsumerServiceGrpc.getGetLatestMethod(), request, timeout, timeout);
+    if (found.getLostRecords() > 0) {
+      onLoss.accept(found.getLostRecords());
+    }
     return found.hasRecord()
         ? Optional.of(
             new ReadRecord(

@@ -519,6 +519,7 @@ public final class Subscription implements AutoCloseable {
     String told = failure.metadata().getOrDefault("log_start_offset", "");
     long logStart = told.matches("[0-9]{1,18}") ? Long.parseLong(told) : 0;
     if (!followsLogStart
+        || failure.metadata().containsKey("given_up")
         || !failure.reason().equals(Reasons.name(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE))
         || blamed.size() != 1
         || !blamed.get(0).mayStartAt(logStart)) {

@@ -75,8 +75,8 @@ final class EntryBatches {
   }
 
   /**
-   * Gives a data entry's batches to a receiver, from the one that holds an offset on. An entry that
-   * was given up does not know its first offset, so the offset must lie in it.
+   * Gives a data entry's batches to a receiver, from the one that holds an offset on. If the entry
+   * was given up, the offset must lie in it.
    */
   void read(Entry entry, long fromOffset, Receiver receiver) {
     if (entry.kind() == EntryKind.LOST) {

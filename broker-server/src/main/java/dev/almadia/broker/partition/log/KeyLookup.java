@@ -18,7 +18,9 @@ import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -128,6 +130,21 @@ final class KeyLookup {
     } catch (CodecException e) {
       throw Conversions.unreadable(offset, e);
     }
+  }
+
+  /** As {@link Partition#lostFrom}. */
+  synchronized long lostFrom(SegmentList list, long offset) {
+    LogKeys keys = (LogKeys) local.cache.getIfPresent(this);
+    List<LostRange> losses = new ArrayList<>(list.losses());
+    if (keys != null) {
+      losses.addAll(keys.losses);
+    }
+    return losses.isEmpty()
+        ? 0
+        : LostRanges.within(losses, Math.max(offset, view().logStartOffset()), Long.MAX_VALUE)
+            .stream()
+            .mapToLong(loss -> loss.getToOffset() - loss.getFromOffset())
+            .sum();
   }
 
   private long placeIn(SegmentReader file, KeyDigest key) {

@@ -199,11 +199,6 @@ final class LogReader {
     }
 
     @Override
-    public long offsetBefore(long index) {
-      return unreadable.offsetBefore(view, index);
-    }
-
-    @Override
     public EntryBatches batches() {
       return storedBatches();
     }

@@ -259,6 +259,14 @@ public final class Partition {
     return segments.withList(list -> Optional.ofNullable(keys.latest(list, digest))).orElse(null);
   }
 
+  /**
+   * After {@link #latest}: how many records from an offset on it lacked, because they were given
+   * up.
+   */
+  public long lostFrom(long offset) {
+    return keys.lostFrom(segments.list(), offset);
+  }
+
   /** The highest timestamp that was ever committed, even if its record was trimmed. Blocks. */
   public long highestTimestampMs(GroupView view) {
     // The log's headers do not know the records of a restore.

@@ -7,6 +7,7 @@ import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.internal.v1.LostRange;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.core.log.StandIn;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -39,11 +40,6 @@ final class TimeLookup implements EntryBatches.Receiver {
 
     /** Entries from an index on, at least one. */
     List<Entry> entries(long index, long bytesMax);
-
-    /** The end of the log before an entry. */
-    default long offsetBefore(long index) {
-      return entries(index - 1, 1).get(0).nextOffset();
-    }
 
     /** The batch with its records inflated. */
     StoredBatches.Stored plain(StoredBatches.Stored batch);
@@ -102,7 +98,7 @@ final class TimeLookup implements EntryBatches.Receiver {
         }
         bytes += weightOf(entry);
         if (entry.kind() == EntryKind.LOST) {
-          nextOffset = Math.max(nextOffset, log.offsetBefore(entry.index()));
+          nextOffset = Math.max(nextOffset, StandIn.of(entry).firstOffset());
         }
         if (EntryBatches.hasOffsetsFrom(entry, nextOffset) && isIn(entry)) {
           return true;
@@ -174,7 +170,7 @@ final class TimeLookup implements EntryBatches.Receiver {
     while (low < high) {
       Entry entry = entryAt(low + (high - low) / 2);
       if (entry.kind() == EntryKind.LOST) {
-        high = Math.max(low, log.offsetBefore(entry.index()));
+        high = Math.max(low, StandIn.of(entry).firstOffset());
         continue;
       }
       StoredBatches.Stored middle = StoredBatches.read(entry.payload());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.segment;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -32,7 +33,6 @@ import dev.almadia.v1.TopicServiceGrpc;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import org.jspecify.annotations.Nullable;
 
 /** Serves GetLatest and CompactPartition on the partition's leader. Any thread; nothing blocks. */
 public final class CompactionCalls {
@@ -77,13 +77,17 @@ public final class CompactionCalls {
                   (partition, view) ->
                       partition.read(
                           broker.readPool(),
-                          () -> responseOf(topic, number, partition.latest(request.getKey()))));
+                          () -> responseOf(topic, number, partition, request.getKey())));
             });
   }
 
   private GetLatestResponse responseOf(
-      TopicImage topic, int partition, StoredBatches.@Nullable Stored found) {
-    GetLatestResponse.Builder response = GetLatestResponse.newBuilder().setPartition(partition);
+      TopicImage topic, int number, Partition partition, ByteString key) {
+    StoredBatches.Stored found = partition.latest(key);
+    GetLatestResponse.Builder response =
+        GetLatestResponse.newBuilder()
+            .setPartition(number)
+            .setLostRecords(partition.lostFrom(found == null ? 0 : found.firstOffset()));
     if (found == null) {
       return response.build();
     }

@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.segment;
 
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Lineage;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.segment.SegmentList;
@@ -12,7 +13,6 @@ import dev.almadia.broker.partition.log.SegmentShelf;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.core.config.ReplicaId;
-import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -38,13 +38,14 @@ final class SegmentMends {
     this.builds = builds;
   }
 
-  /** The other brokers with a replica. */
+  /** The other brokers with a replica, even one that is leaving. */
   List<Integer> othersOf(Partition partition) {
-    GroupView view = partition.view();
-    if (view == null) {
+    MetadataImage.PartitionOfTopic placed =
+        work.broker.image().partitionOf(partition.raftGroupId());
+    if (placed == null) {
       throw SegmentChanges.outdated();
     }
-    return SegmentChanges.membersOf(view).stream()
+    return placed.partition().present().stream()
         .map(ReplicaId::broker)
         .distinct()
         .filter(brokerId -> brokerId != work.broker.brokerId())

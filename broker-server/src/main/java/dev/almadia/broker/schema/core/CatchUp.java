@@ -54,6 +54,7 @@ public final class CatchUp {
       return Step.START_OVER;
     }
     state = state.with(records, page.getTerm(), page.getNextOffset());
+    state = page.getEndsInLoss() ? state.afterLoss() : state;
     return page.getNextOffset() >= page.getHighWatermark() ? Step.DONE : Step.READ_ON;
   }
 

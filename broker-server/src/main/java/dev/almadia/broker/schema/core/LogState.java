@@ -20,12 +20,14 @@ import java.util.TreeMap;
  *
  * @param marks each broker's last one, by key
  * @param lastMark that of the last batch; the default instance if there is none
+ * @param endsInLoss batches after that one were given up
  */
 public record LogState(
     SchemaLogPosition position,
     Registry registry,
     Map<String, StoredMark> marks,
-    StoredMark lastMark) {
+    StoredMark lastMark,
+    boolean endsInLoss) {
   /** The state of a cluster without the topic. */
   public static final LogState NO_TOPIC = start(0);
 
@@ -52,7 +54,8 @@ public record LogState(
         SchemaLogPosition.newBuilder().setGroupId(raftGroupId).build(),
         Registry.EMPTY,
         Map.of(),
-        StoredMark.getDefaultInstance());
+        StoredMark.getDefaultInstance(),
+        false);
   }
 
   public boolean hasTopic() {
@@ -80,7 +83,12 @@ public record LogState(
         position.toBuilder().setTerm(term).setOffset(nextOffset).build(),
         rows.isEmpty() ? registry : registry.with(rows),
         newMarks,
-        last);
+        last,
+        endsInLoss && records.isEmpty());
+  }
+
+  LogState afterLoss() {
+    return new LogState(position, registry, marks, lastMark, true);
   }
 
   private static StoredMark markOf(Record record) {
@@ -127,6 +135,7 @@ public record LogState(
   public List<Record> skippedIds(int seenMaxId, boolean isMetadataForced) {
     boolean isFirst = lastMark.getTerm() == 0;
     if (!mayHaveLostRecords(lastMark.getTerm(), position.getTerm())
+        && !endsInLoss
         && !(isFirst && isMetadataForced)) {
       return List.of();
     }

@@ -6,11 +6,14 @@ import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.BucketMap;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.internal.v1.StoredMaxId;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SubjectConfig;
 import java.nio.charset.StandardCharsets;
@@ -82,9 +85,22 @@ public final class Registry {
     return row == null || isRetired(row) ? null : row;
   }
 
-  /** The schema of a version or a reference, which always exists. */
+  /** The schema of a version or a reference, which exists unless its batch was given up. */
   public StoredSchema existing(int id) {
-    return Objects.requireNonNull(schema(id), "a version or a reference names no schema");
+    StoredSchema schema = schema(id);
+    if (schema == null) {
+      throw new BrokerException(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_DATA_CORRUPTION,
+              "Schema "
+                  + id
+                  + " is still in use, but topic '.schemas' has lost it; import it again with this id",
+              "topic",
+              ".schemas",
+              "partition",
+              0));
+    }
+    return schema;
   }
 
   /** Also returns what stays of a permanently deleted schema. */

@@ -149,4 +149,20 @@ class CatchUpTest {
     assertThat(maxIdAfterSkip(state, Integer.MAX_VALUE - 100, false))
         .isEqualTo(Integer.MAX_VALUE - 50);
   }
+
+  @Test
+  void idsAreSkippedOnceAfterTheLastBatchWasGivenUp() {
+    CatchUp catchUp = new CatchUp(LogState.start(1));
+    var unused =
+        catchUp.take(
+            ReadSchemaLogResponse.newBuilder()
+                .setTerm(1)
+                .setNextOffset(3)
+                .setEndsInLoss(true)
+                .build());
+
+    List<Record> skip = catchUp.state().skippedIds(0, false);
+    assertThat(skip).isNotEmpty();
+    assertThat(catchUp.state().with(skip, 1, 4).skippedIds(0, false)).isEmpty();
+  }
 }

@@ -21,7 +21,8 @@ public final class OffsetDeltas {
 
   static OffsetDeltas decode(ByteSlice packed, int count) {
     WireReader cursor = WireReader.ofChecked(packed.array(), packed.offset());
-    int[] deltas = new int[count];
+    // A damaged count must not take the heap.
+    int[] deltas = new int[Math.min(count, packed.length())];
     for (int number = 0; number < count; number++) {
       deltas[number] = (int) cursor.varint(packed.end());
     }

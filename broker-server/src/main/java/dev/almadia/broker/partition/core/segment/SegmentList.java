@@ -2,12 +2,15 @@
 package dev.almadia.broker.partition.core.segment;
 
 import dev.almadia.broker.core.Lineage;
+import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.internal.v1.CompactionState;
+import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.internal.v1.SegmentListState;
 import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.Invariant;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The segments of a partition, by offset, with adjacent ranges. Immutable. */
@@ -24,12 +27,14 @@ public final class SegmentList {
 
   private final long endOffset;
   private final int uploadedCount;
+  private final List<LostRange> losses;
 
   public SegmentList(SegmentListState state) {
     this.state = state;
     this.bytesBefore = new long[state.getSegmentsCount() + 1];
     long end = 0;
     int uploaded = 0;
+    List<LostRange> lost = new ArrayList<>();
     for (int number = 0; number < state.getSegmentsCount(); number++) {
       Segment segment = state.getSegments(number);
       Invariant.check(
@@ -39,10 +44,12 @@ public final class SegmentList {
           "an upload has overtaken the segment before offset {}",
           end);
       end = segment.getEndOffset();
+      lost.addAll(LostRanges.from(segment, state.getStartOffset()));
       bytesBefore[number + 1] = bytesBefore[number] + segment.getBytes();
     }
     this.endOffset = end;
     this.uploadedCount = uploaded;
+    this.losses = List.copyOf(lost);
   }
 
   /**
@@ -85,6 +92,11 @@ public final class SegmentList {
 
   public List<Segment> segments() {
     return state.getSegmentsList();
+  }
+
+  /** The offsets that were given up, ascending. */
+  public List<LostRange> losses() {
+    return losses;
   }
 
   public boolean isEmpty() {

@@ -174,6 +174,16 @@ class StepDraftTest {
   }
 
   @Test
+  void recordsThatWereGivenUpCountAsLostWhetherOpenOrNot() {
+    produce("a", "b", "c", "d");
+    assertThat(receive(1)).hasSize(1);
+    List.of(0L, 1L, 2L).forEach(offset -> log.put(offset, Leasing.lostBefore(3)));
+
+    assertThat(offsetsAfter(1_001)).containsExactly(3L);
+    assertThat(stats().getLost()).isEqualTo(3);
+  }
+
+  @Test
   void aTrimLosesOnlyWhatNoWorkerAccepts() {
     produce("a", "b", "c", "d");
     LeasedRecord kept = receive(2).get(0);
