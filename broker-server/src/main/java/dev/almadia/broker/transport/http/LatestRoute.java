@@ -65,6 +65,9 @@ final class LatestRoute {
 
   private static void respond(
       Exchange exchange, String topic, GetLatestResponse found, RecordDecoding decoding) {
+    if (found.getLostRecords() > 0) {
+      exchange.headers().set("almadia-lost-records", found.getLostRecords());
+    }
     if (!found.hasRecord()) {
       exchange.fail(
           HttpFailure.of(
