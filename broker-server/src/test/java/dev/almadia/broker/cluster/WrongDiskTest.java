@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.core.StartupException;
+import dev.almadia.broker.server.Broker;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
@@ -69,6 +70,34 @@ class WrongDiskTest {
       cluster.awaitReady();
       awaitHealthy(cluster.channel(1));
       assertThat(fetch(cluster.channel(1), "single", 0)).containsExactly("only copy");
+    }
+  }
+
+  @Test
+  void aReplacedMachineDoesNotTakeTheIdWhileItsSuccessorRestarts() throws Exception {
+    try (TestCluster cluster = new TestCluster(folder, 3).with("stop-ms", "200").startAll()) {
+      Map<String, String> successor = Map.of("data", folder.resolve("new").toString());
+      cluster.kill(3);
+      cluster.join(3, successor);
+      cluster.awaitSettled();
+      awaitHealthy(cluster.channel(1));
+      cluster.kill(3);
+
+      Broker replaced = cluster.startOutsider(cluster.settings(3));
+      try {
+        await()
+            .untilAsserted(
+                () ->
+                    assertThat(findings(cluster, 1))
+                        .anyMatch(one -> one.getHint().contains("stop the replaced machine")));
+        cluster.join(3, successor);
+
+        cluster.awaitReady();
+        awaitHealthy(cluster.channel(1));
+        assertThat(replaced.isReady()).isFalse();
+      } finally {
+        replaced.kill();
+      }
     }
   }
 
