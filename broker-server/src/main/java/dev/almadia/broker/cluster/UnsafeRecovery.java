@@ -138,7 +138,8 @@ final class UnsafeRecovery {
             .map(one -> Objects.requireNonNull(one.survivor()).brokerId())
             .findFirst()
             .orElseGet(() -> router.leaderOf(MetadataImage.METADATA_GROUP).brokerId());
-    if (context.raft().problem(MetadataImage.METADATA_GROUP) == null
+    if ((context.raft().problem(MetadataImage.METADATA_GROUP) == null
+            && !context.raft().isBlocked(MetadataImage.METADATA_GROUP))
         || holder == 0
         || holder == context.brokerId()
         || call.hop() == Hop.FORWARDED) {

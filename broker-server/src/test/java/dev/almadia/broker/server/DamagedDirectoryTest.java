@@ -14,7 +14,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.server.RepairPlan.Outcome;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.raft.core.config.ReplicaId;
-import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.GetClusterHealthRequest;
@@ -82,13 +81,29 @@ class DamagedDirectoryTest {
     cluster.awaitSettled();
   }
 
-  private static void damageMetadata(TestCluster cluster, int broker) {
-    cluster
-        .runningBroker(broker)
-        .raft()
-        .report(
-            MetadataImage.METADATA_GROUP,
-            new StoreException(StoreException.Reason.CORRUPT, "a bit"));
+  /** Ends a life of broker 3's metadata replica, as a slow report of damage does. */
+  private static void endMetadataLife(TestCluster cluster) {
+    int life = metadataLeader(cluster).image().metadataGroup().lifeOf(3);
+    MetadataCommand.Builder late = MetadataCommand.newBuilder();
+    late.getLoseReplicasBuilder()
+        .addReplicasBuilder()
+        .setGroupId(MetadataImage.METADATA_GROUP)
+        .setReplicaId(ReplicaId.of(3, life));
+    await()
+        .ignoreExceptions()
+        .until(
+            () ->
+                cluster
+                    .runningBroker(
+                        cluster
+                            .runningBroker(1)
+                            .router()
+                            .leaderOf(MetadataImage.METADATA_GROUP)
+                            .brokerId())
+                    .proposeMetadata(late.build())
+                    .get()
+                    .image(),
+            image -> image.metadataGroup().lifeOf(3) > life);
   }
 
   private static RunningBroker metadataLeader(TestCluster cluster) {
@@ -127,8 +142,8 @@ class DamagedDirectoryTest {
       awaitEqual(cluster.channel(3), "three", 0, 1);
       assertThat(produce(cluster.channel(3), "one", 0, "more")).isEqualTo(1);
 
-      // Damage that a running broker finds in the metadata costs no partition anything.
-      damageMetadata(cluster, 3);
+      // A rebuild of the metadata costs no partition anything.
+      endMetadataLife(cluster);
       restartWhenAsked(cluster, 3);
       awaitHealthy(cluster.channel(3));
       assertThat(fetch(cluster.channel(3), "one", 0)).containsExactly("kept", "more");
@@ -149,21 +164,12 @@ class DamagedDirectoryTest {
   @Test
   void aLifeOfTheMetadataThatEndsBeforeItHasCopiedAnythingIsReplaced() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
-      damageMetadata(cluster, 3);
+      endMetadataLife(cluster);
       await().until(() -> cluster.broker(3).beginsAnew());
       cluster.stop(3);
 
       // An earlier report of the same damage has been slow.
-      MetadataCommand.Builder late = MetadataCommand.newBuilder();
-      late.getLoseReplicasBuilder()
-          .addReplicasBuilder()
-          .setGroupId(MetadataImage.METADATA_GROUP)
-          .setReplicaId(ReplicaId.of(3, 1));
-      await()
-          .ignoreExceptions()
-          .until(
-              () -> metadataLeader(cluster).proposeMetadata(late.build()).get().image(),
-              image -> image.metadataGroup().lifeOf(3) > 1);
+      endMetadataLife(cluster);
       cluster.start(3);
 
       restartWhenAsked(cluster, 3);
@@ -172,7 +178,7 @@ class DamagedDirectoryTest {
   }
 
   @Test
-  void damageOfTheMetadataIsReportedToThePresentLeader() throws Exception {
+  void aRebuildOfTheMetadataIsAskedOfThePresentLeader() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       cluster.stop(3);
       int successor = 3 - metadataLeader(cluster).brokerId();
@@ -185,7 +191,7 @@ class DamagedDirectoryTest {
                 return leader.brokerId() == successor;
               });
 
-      damageMetadata(cluster, 3);
+      endMetadataLife(cluster);
 
       restartWhenAsked(cluster, 3);
     }

@@ -94,6 +94,16 @@ class LastCopiesTest {
   }
 
   @Test
+  void lastingDamageOfTheMetadataIsRebuilt() {
+    start(WITHOUT_REPAIRS, 1);
+    disk(1).damagePayload(MetadataImage.METADATA_GROUP, 2, Flaw.WRONG_BYTES);
+
+    await(() -> cluster.broker(1).diskReplica(MetadataImage.METADATA_GROUP) > 1);
+    SimClusterTest.rests(cluster);
+    assertThat(raft(1).view(GROUP).highWatermark()).isEqualTo(30);
+  }
+
+  @Test
   void aLowerReplicationFactorKeepsTheOnlyIntactCopy() {
     start(WITHOUT_REPAIRS, 1, 2);
     disk(1).damagePayload(GROUP, 5, Flaw.PASSING_ERROR);
