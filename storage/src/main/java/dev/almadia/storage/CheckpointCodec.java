@@ -56,6 +56,10 @@ final class CheckpointCodec {
     return new Checkpoint(id, state);
   }
 
+  static long indexOf(byte[] row) {
+    return ByteBuffer.wrap(row).getLong(1 + Long.BYTES);
+  }
+
   private static int checksum(byte[] row, long groupId) {
     CRC32C crc = new CRC32C();
     crc.update(ByteBuffer.allocate(Long.BYTES).putLong(groupId).flip());

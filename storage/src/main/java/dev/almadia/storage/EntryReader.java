@@ -9,6 +9,7 @@ import dev.almadia.raft.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
@@ -90,10 +91,7 @@ final class EntryReader {
         if (costBytes > maxBytes && !entries.isEmpty()) {
           break;
         }
-        entries.add(
-            row.place() == null
-                ? lookUp(groupId, row.header(), into)
-                : load(groupId, row.header(), row.place(), into));
+        entries.add(anyCopy(groupId, row, into, place -> load(groupId, row.header(), place, into)));
       }
     } catch (StoreException e) {
       if (entries.isEmpty()) {
@@ -103,12 +101,33 @@ final class EntryReader {
     return entries;
   }
 
+  /**
+   * If the header that a move wrote was lost, the older one still has the payload's former place.
+   */
+  private Entry anyCopy(
+      long groupId, HeaderTable.Row row, ReadBuffers into, Function<JournalPlace, Entry> load) {
+    if (row.place() == null) {
+      return lookUp(groupId, row.header(), into);
+    }
+    try {
+      return load.apply(row.place());
+    } catch (StoreException e) {
+      try {
+        return lookUp(groupId, row.header(), into);
+      } catch (StoreException absent) {
+        throw e;
+      }
+    }
+  }
+
   private Entry lookUp(long groupId, EntryHeader header, ReadBuffers into) {
     long index = header.index();
     try {
       byte[] row = files.get(files.logOf(groupId), Keys.entry(groupId, index));
       if (row == null) {
-        throw StoreErrors.corrupt(groupId, index, "entry is missing");
+        Hole hole = files.holeAt(groupId, index);
+        throw StoreErrors.corrupt(
+            groupId, index, hole == null ? "entry is missing" : hole.entries().cause());
       }
       return matching(groupId, header, decode(ByteBuffer.wrap(row), groupId, index, into));
     } catch (RocksDBException e) {
@@ -119,18 +138,14 @@ final class EntryReader {
   /** Checks an entry, and takes a large payload from the device. Returns the entry's cost. */
   long check(long groupId, HeaderTable.Row row) {
     EntryHeader header = row.header();
-    JournalPlace place = row.place();
-    if (place == null) {
-      return lookUp(groupId, header, ReadBuffers.NEW).costBytes();
-    }
-    return checked(
+    Function<JournalPlace, ByteBuffer> read =
+        place ->
+            files.payloads().readUncached(groupId, header.index(), place, header.payloadBytes());
+    return anyCopy(
             groupId,
-            header,
-            place,
-            () ->
-                files
-                    .payloads()
-                    .readUncached(groupId, header.index(), place, header.payloadBytes()))
+            row,
+            ReadBuffers.NEW,
+            place -> checked(groupId, header, place, () -> read.apply(place)))
         .costBytes();
   }
 

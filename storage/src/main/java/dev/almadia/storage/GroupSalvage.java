@@ -84,16 +84,15 @@ final class GroupSalvage {
   /**
    * Writes the state group's log anew, without the entries that cannot be read.
    *
-   * @param isDue whether to do so even if all can be read
    * @return what was wrong; null if nothing was done
    */
-  @Nullable String rewriteStateGroup(boolean isDue) throws RocksDBException {
+  @Nullable String rewriteStateGroup() throws RocksDBException {
     try (ReadOptions now = new ReadOptions();
         HeaderTable headers = new HeaderTable(files, stateGroup)) {
       GroupMeta meta = metaOf(stateGroup, now);
       return meta == null || meta.destroyed()
           ? null
-          : new Log(stateGroup, headers, meta, checkpointOf(stateGroup, now)).rewrite(isDue);
+          : new Log(stateGroup, headers, meta, checkpointOf(stateGroup, now)).rewrite();
     }
   }
 
@@ -245,9 +244,9 @@ final class GroupSalvage {
       writer.deleteEntries(groupId, end + 1);
     }
 
-    @Nullable String rewrite(boolean isDue) throws RocksDBException {
+    @Nullable String rewrite() throws RocksDBException {
       long last = Math.max(meta.commitIndex(), headers.lastIndex());
-      String damage = isDue ? "it has entries in a damaged table file" : null;
+      String damage = null;
       List<Entry> entries = new ArrayList<>();
       long pageBytes = PAGE_BYTES;
       while (start() + entries.size() < last) {

@@ -6,6 +6,7 @@ import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.EntryKind;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -102,6 +103,13 @@ final class HeaderCodec {
             row.slice(row.position() + HEADER_BYTES, payloadBytes),
             Keys.groupOfEntry(key),
             Keys.indexOfEntry(key));
+  }
+
+  /** Whether a row of log begins with the header of this row of headers. */
+  static boolean belongsTo(byte[] logRow, byte @Nullable [] headerRow) {
+    return headerRow != null
+        && headerRow.length >= HEADER_BYTES
+        && Arrays.equals(logRow, 0, HEADER_BYTES, headerRow, 0, HEADER_BYTES);
   }
 
   /** The row of headers that belongs to a row of log; null if that is missing or damaged. */

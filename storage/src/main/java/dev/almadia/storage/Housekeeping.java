@@ -118,8 +118,17 @@ final class Housekeeping implements AutoCloseable {
   }
 
   private long flushedRound() throws RocksDBException {
-    RoundStamp flushed = files.flushedRound();
-    return flushed == null ? 0 : flushed.round();
+    try {
+      RoundStamp flushed = files.flushedRound();
+      return flushed == null ? 0 : flushed.round();
+    } catch (RocksDBException e) {
+      if (StoreErrors.damagedTable(e) == 0) {
+        throw e;
+      }
+      // The journal keeps its files until the next flush.
+      files.damage().suspect(e);
+      return 0;
+    }
   }
 
   @Override

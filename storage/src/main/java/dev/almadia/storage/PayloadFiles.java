@@ -227,6 +227,10 @@ final class PayloadFiles implements AutoCloseable {
     }
   }
 
+  boolean hasFormat() {
+    return placer.hasFormat();
+  }
+
   boolean isIdle() {
     return emptied.isEmpty() && collector.isIdle();
   }

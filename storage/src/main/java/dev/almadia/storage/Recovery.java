@@ -69,9 +69,9 @@ final class Recovery {
   /**
    * Opens the store, and makes it if the directory is new.
    *
-   * @param readsGroups false if the caller knows the groups already
+   * @param running the groups of a store that reopens; null at a start
    */
-  static Opened open(DataDirectory directory, StoreOptions options, boolean readsGroups) {
+  static Opened open(DataDirectory directory, StoreOptions options, @Nullable GroupTable running) {
     Path store = storeOf(directory);
     CrashPoints points = directory.points();
     SyncedMark mark = null;
@@ -80,13 +80,14 @@ final class Recovery {
       JournalScan scan;
       if (directory.isReady()) {
         JournalNames.makeReadable(journalOf(directory));
-        scan = new StoreCheck(directory, readsGroups).accept();
+        scan = new StoreCheck(directory, running == null).accept();
       } else {
         makeFolders(directory, store);
         scan = scan(directory, 0, 0);
       }
       mark = openMark(directory);
       SpareFile.maybeGiveUp(directory.path());
+      new TableMender(directory, options, running).run();
       boolean holdsFlushes = directory.isReady() && !hasRoomForJournal(directory.path());
       points.before(DurableStep.DATABASE_OPEN);
       files = RocksFiles.open(directory, store, options, holdsFlushes);

@@ -11,8 +11,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +28,7 @@ import org.rocksdb.Env;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.LRUCache;
 import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -70,8 +74,13 @@ final class RocksFiles implements AutoCloseable {
   /** Numbers of families that are not compacted. */
   private final Set<Integer> resting;
 
+  private final List<DamagedTable> damagedTables;
+
+  // Replaced by the table watch, read by any thread.
+  private volatile List<Hole> holes = List.of();
+
   /** How it was opened. */
-  private record Modes(boolean writesDirectly, boolean holdsFlushes, Set<Integer> resting) {}
+  private record Modes(boolean writesDirectly, boolean holdsFlushes, List<DamagedTable> damaged) {}
 
   private RocksFiles(
       RocksDB db,
@@ -86,7 +95,8 @@ final class RocksFiles implements AutoCloseable {
     this.families = List.copyOf(handles);
     this.manager = manager;
     this.holdsFlushes = modes.holdsFlushes();
-    this.resting = modes.resting();
+    this.damagedTables = modes.damaged();
+    this.resting = restingOf(damagedTables, families.size());
   }
 
   /**
@@ -98,7 +108,49 @@ final class RocksFiles implements AutoCloseable {
   static RocksFiles open(
       DataDirectory directory, Path store, StoreOptions sizes, boolean holdsFlushes)
       throws RocksDBException, IOException {
+    try {
+      return open(directory, store, sizes, holdsFlushes, options -> {});
+    } catch (RocksDBException e) {
+      if (StoreErrors.damagedTable(e) == 0) {
+        throw e;
+      }
+      RocksFiles files = open(directory, store, sizes, holdsFlushes, RocksTuning::openFewTables);
+      files.damage.suspect(e);
+      try {
+        files.db.setDBOptions(
+            MutableDBOptions.builder().setMaxOpenFiles(sizes.openFilesMax()).build());
+      } catch (RocksDBException refusal) {
+        files.close();
+        throw refusal;
+      }
+      return files;
+    }
+  }
+
+  /**
+   * Opens it whatever state its table files are in. RocksDB then also ignores a failed flush, see
+   * {@link MendedRows#flush}.
+   */
+  static RocksFiles openToMend(DataDirectory directory, StoreOptions sizes)
+      throws RocksDBException, IOException {
+    return open(
+        directory,
+        Recovery.storeOf(directory),
+        sizes,
+        false,
+        options -> options.setParanoidChecks(false));
+  }
+
+  private static RocksFiles open(
+      DataDirectory directory,
+      Path store,
+      StoreOptions sizes,
+      boolean holdsFlushes,
+      Consumer<DBOptions> change)
+      throws RocksDBException, IOException {
     RocksLibrary.load();
+    List<DamagedTable> damaged = DamagedTables.read(directory);
+    List<Hole> holes = DamagedTables.holes(directory);
     boolean create = !directory.isReady();
     Deque<AutoCloseable> resources = new ArrayDeque<>();
     Cache cache = keep(resources, new LRUCache(sizes.blockCacheBytes()));
@@ -106,6 +158,7 @@ final class RocksFiles implements AutoCloseable {
     ColumnFamilyOptions log =
         keep(resources, RocksTuning.log(sizes, cache, keep(resources, RocksTuning.byGroup())));
     DBOptions options = keep(resources, RocksTuning.database(sizes));
+    change.accept(options);
     if (holdsFlushes) {
       RocksTuning.holdFlushes(heldBytes(directory, sizes), options, family, log);
     }
@@ -120,8 +173,7 @@ final class RocksFiles implements AutoCloseable {
     try {
       List<ColumnFamilyDescriptor> families =
           descriptors(family, log, create ? sizes.logs() : logsOf(store));
-      Set<Integer> resting = restingOf(DamagedTables.read(directory), families.size());
-      for (int number : resting) {
+      for (int number : restingOf(damaged, families.size())) {
         families.set(number, withoutCompactions(families.get(number), resources));
       }
       RocksDB db = RocksDB.open(options, store.toString(), families, handles);
@@ -131,7 +183,9 @@ final class RocksFiles implements AutoCloseable {
               handles,
               manager,
               Recovery.journalOf(directory),
-              new Modes(options.useDirectIoForFlushAndCompaction(), holdsFlushes, resting));
+              new Modes(options.useDirectIoForFlushAndCompaction(), holdsFlushes, damaged));
+      files.holes = holes;
+      holes.forEach(hole -> files.damage.add(hole.entries()));
       files.resources.addAll(resources);
       handles.forEach(files.resources::push);
       return files;
@@ -307,21 +361,41 @@ final class RocksFiles implements AutoCloseable {
     }
   }
 
-  /** Returns RocksDB's metadata of a table file; null if the file is gone. */
-  @Nullable LiveFileMetaData table(long number) {
-    String name = DamagedTable.nameOf(number);
-    return db.getLiveFilesMetaData().stream()
-        .filter(file -> file.fileName().endsWith(name))
-        .findFirst()
-        .orElse(null);
+  /** RocksDB's table files, by number. */
+  NavigableMap<Long, LiveFileMetaData> tables() {
+    NavigableMap<Long, LiveFileMetaData> tables = new TreeMap<>();
+    db.getLiveFilesMetaData()
+        .forEach(table -> tables.put(DamagedTable.numberOf(table.fileName()), table));
+    return tables;
   }
 
-  /** Where a table file is; null if it is none of RocksDB's files any more. */
-  ManifestEditor.@Nullable Place placeOf(DamagedTable table) {
-    LiveFileMetaData file = table(table.number());
-    return file == null
-        ? null
-        : new ManifestEditor.Place(family(table.family()).getID(), file.level(), table.number());
+  int familyOf(LiveFileMetaData table) {
+    return numberOf(table.columnFamilyName());
+  }
+
+  static Path pathOf(LiveFileMetaData table) {
+    return Path.of(table.path() + table.fileName());
+  }
+
+  static boolean isWhole(LiveFileMetaData table) {
+    return pathOf(table).toFile().length() >= table.size();
+  }
+
+  /** The files that could not be mended before it was opened. */
+  List<DamagedTable> damagedTables() {
+    return damagedTables;
+  }
+
+  List<Hole> holes() {
+    return holes;
+  }
+
+  void setHoles(List<Hole> left) {
+    holes = List.copyOf(left);
+  }
+
+  @Nullable Hole holeAt(long groupId, long index) {
+    return holes.stream().filter(hole -> hole.holds(groupId, index)).findFirst().orElse(null);
   }
 
   /** All families, for a flush. */

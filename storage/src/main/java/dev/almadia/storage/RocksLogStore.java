@@ -5,6 +5,7 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.store.Damage;
+import dev.almadia.raft.store.LogExtent;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.Probe;
 import dev.almadia.raft.store.ReadBuffers;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDBException;
 
 /**
@@ -126,7 +128,8 @@ public final class RocksLogStore implements LogStore {
       boolean ownsDirectory,
       StoreOptions options,
       @Nullable RocksLogStore former) {
-    Recovery.Opened opened = Recovery.open(directory, options, former == null);
+    Recovery.Opened opened =
+        Recovery.open(directory, options, former == null ? null : former.groups);
     RocksLogStore store = null;
     try {
       store = new RocksLogStore(directory, ownsDirectory, options, former, opened);
@@ -160,10 +163,11 @@ public final class RocksLogStore implements LogStore {
     opened.close();
   }
 
-  private void loadGroups() {
+  /** Reads the groups from RocksDB. None of them may run yet. */
+  void loadGroups() {
     Restorer restorer = new Restorer(files, Map.of(), Map.of());
     restorer.load();
-    groups.states().putAll(restorer.states());
+    groups.update(restorer.states());
     groups.faults().putAll(restorer.faults());
   }
 
@@ -175,6 +179,7 @@ public final class RocksLogStore implements LogStore {
           "the journal ends at round " + openedRound + ", not " + former.journal.lastRound());
     }
     former.takeDamage().forEach(files.damage()::add);
+    former.files.damage().takeTables().forEach(files.damage()::suspect);
     groups.states().putAll(former.groups.states());
     groups.faults().putAll(former.groups.faults());
     if (former.isRefused()) {
@@ -194,11 +199,25 @@ public final class RocksLogStore implements LogStore {
   }
 
   /**
-   * Deletes again the rows that no log holds any more, because a table file that may hold their
-   * deletes is about to be removed. Log writer thread only.
+   * Syncs all rounds, and flushes them if RocksDB still can, so that a mending sees the newest
+   * rows. Log writer thread only.
    */
-  void hideFormerRows(int family, long fromGroup, long toGroup) {
-    runWhileOpen(() -> writer.hideFormerRows(family, fromGroup, toGroup));
+  void settle() {
+    runWhileOpen(
+        () -> {
+          try (FlushOptions waiting = new FlushOptions().setAllowWriteStall(true)) {
+            journal.sync();
+            if (writer.rowWriter().tryDrain() && !writer.lacksSpace() && !room.isShort()) {
+              files.db().flush(waiting, files.all());
+            }
+          } catch (IOException e) {
+            throw new StoreException(Reason.IO, "cannot sync the journal: " + e, e);
+          } catch (RocksDBException e) {
+            if (StoreErrors.damagedTable(e) == 0 && !FullDisk.isCause(e)) {
+              throw StoreErrors.of(e, "the memtables cannot be flushed");
+            }
+          }
+        });
   }
 
   @Override
@@ -378,6 +397,19 @@ public final class RocksLogStore implements LogStore {
   }
 
   @Override
+  public long term(long groupId) {
+    GroupState state = groups.states().get(groupId);
+    return state == null ? 0 : state.meta().hardState().term();
+  }
+
+  @Override
+  public Optional<LogExtent> extent(long groupId) {
+    return Optional.ofNullable(groups.states().get(groupId))
+        .filter(state -> !state.meta().destroyed())
+        .map(state -> new LogExtent(state.firstIndex(), state.lastIndex()));
+  }
+
+  @Override
   public List<Damage> takeDamage() {
     return files.damage().takeRanges();
   }
@@ -415,12 +447,6 @@ public final class RocksLogStore implements LogStore {
    */
   boolean isRefused() {
     return writer.isRefused();
-  }
-
-  /** Whether a replica's log is here, sound or not; any thread. */
-  boolean isHere(long groupId, int replicaId) {
-    GroupState state = groups.states().get(groupId);
-    return state != null && !state.meta().destroyed() && state.meta().selfId() == replicaId;
   }
 
   /** Groups as of the last round; any thread. */

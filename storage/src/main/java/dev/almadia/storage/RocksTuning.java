@@ -151,6 +151,14 @@ final class RocksTuning {
   }
 
   /**
+   * Lets RocksDB open beside a damaged table file. It checks up to 16 files, depending on its limit
+   * of open files. Its lowest limit leaves the first two files, in the order of the families.
+   */
+  static void openFewTables(DBOptions database) {
+    database.setMaxOpenFiles(20);
+  }
+
+  /**
    * Lets each family keep so many bytes in memory. After a flush has found no space, RocksDB
    * resumes only when as many are free.
    */

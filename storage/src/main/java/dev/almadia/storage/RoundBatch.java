@@ -71,15 +71,15 @@ final class RoundBatch {
       add(write);
     }
     for (Repair repair : round.repairs()) {
-      add(repair, round);
+      add(repair, round, payloads.hasFormat());
     }
   }
 
   /**
-   * Puts the copies that still fit. They go into RocksDB, because their payload file may be the
-   * damaged one.
+   * Puts the copies that still fit. Version 0.1 cannot replay a move, which keeps a copy out of the
+   * payload files.
    */
-  private void add(Repair repair, WriteRound round) {
+  private void add(Repair repair, WriteRound round, boolean canMove) {
     long groupId = repair.groupId();
     GroupState before = states.get(groupId);
     GroupFault fault = faults.get(groupId);
@@ -102,7 +102,11 @@ final class RoundBatch {
           && after.holds(entry.index())
           && entry.isIntact(groupId)
           && fits(groupId, entry)) {
-        record.move(files.logOf(groupId), groupId, entry);
+        if (canMove) {
+          record.move(files.logOf(groupId), groupId, entry);
+        } else {
+          record.append(files.logOf(groupId), groupId, entry);
+        }
         // A reader must not pair the former header with a stand-in.
         removesRows = true;
       }
@@ -115,29 +119,6 @@ final class RoundBatch {
     } catch (StoreException e) {
       return StoreErrors.isDamage(e) && OpenFiles.areLeft(files.journalFolder());
     }
-  }
-
-  /**
-   * Replaces the content with a round that deletes again the rows that no log holds. Their only
-   * deletes may be in a table file that is about to be removed.
-   *
-   * @param family the file's column family
-   * @param fromGroup first Raft group that the file may cover
-   * @param toGroup last Raft group that the file may cover
-   */
-  void hideFormerRows(RoundStamp stamp, int family, long fromGroup, long toGroup) {
-    clear();
-    record.begin(stamp);
-    MetaRows.forEach(
-        files,
-        (groupId, row) -> {
-          GroupState state = states.get(groupId);
-          boolean isInFile =
-              files.logOf(groupId) == family && groupId >= fromGroup && groupId <= toGroup;
-          if (isInFile && (state != null || !faults.containsKey(groupId))) {
-            deleteRows(family, groupId, state == null ? 0 : state.lastIndex() + 1, Long.MAX_VALUE);
-          }
-        });
   }
 
   private void clear() {
@@ -460,7 +441,7 @@ final class RoundBatch {
 
   /** Whether the round appends entries, and takes nothing away. */
   boolean onlyAppends() {
-    return entries > 0 && record.onlyPuts() && freed.isEmpty() && !revives;
+    return entries > 0 && record.onlyPuts() && !removesRows && freed.isEmpty() && !revives;
   }
 
   int entries() {

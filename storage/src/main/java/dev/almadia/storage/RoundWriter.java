@@ -85,14 +85,6 @@ final class RoundWriter implements AutoCloseable {
         });
   }
 
-  void hideFormerRows(int family, long fromGroup, long toGroup) {
-    guarded(
-        () -> {
-          batch.hideFormerRows(nextStamp(), family, fromGroup, toGroup);
-          writeBatch(true, System.nanoTime(), () -> {});
-        });
-  }
-
   private RoundStamp nextStamp() {
     return new RoundStamp(Recovery.incarnationOf(directory), lastRound + 1, syncedRound);
   }

@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -195,10 +194,7 @@ public final class StoreRepair implements AutoCloseable {
       }
     }
     stateEnd = lastIndexOf(stateGroup);
-    stateDamage =
-        mending.rewriteStateGroup(
-            DamagedTables.read(directory).stream()
-                .anyMatch(table -> table.replicas().containsKey(stateGroup)));
+    stateDamage = mending.rewriteStateGroup();
     hold();
     describe();
   }
@@ -367,9 +363,7 @@ public final class StoreRepair implements AutoCloseable {
       Files.createFile(lastFile.path());
       SafeFiles.syncDirectory(lastFile.folder());
       writer.flush(rounds.lastRound() + (journalDamage == null ? 0 : SKIPPED_ROUNDS));
-      if (stateDamage != null) {
-        releaseDamagedTables();
-      }
+      if (stateDamage != null) {}
       files.close();
       copies.install(kept, journal);
       return kept;
@@ -377,17 +371,6 @@ public final class StoreRepair implements AutoCloseable {
       throw new StoreException(
           Reason.IO, "the repair is unfinished: " + e + "; fix that, and run it again", e);
     }
-  }
-
-  /** The state group's log was written anew, so it needs no damaged file any more. */
-  private void releaseDamagedTables() {
-    List<DamagedTable> tables = new ArrayList<>();
-    for (DamagedTable table : DamagedTables.read(directory)) {
-      Map<Long, Integer> replicas = new TreeMap<>(table.replicas());
-      replicas.remove(stateGroup);
-      tables.add(new DamagedTable(table.number(), table.family(), replicas));
-    }
-    DamagedTables.keep(directory, tables);
   }
 
   @Override

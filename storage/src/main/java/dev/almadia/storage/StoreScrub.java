@@ -2,14 +2,12 @@
 package dev.almadia.storage;
 
 import dev.almadia.raft.store.ScrubStep;
-import java.util.List;
-import java.util.Queue;
 import org.rocksdb.RocksDBException;
 
 /**
  * Takes a store through a pass of the scrub: a flush, the payloads in the journal's files, then the
  * table files. After the flush no recovery needs the journal's rounds, so they need no check. One
- * thread takes the steps; any thread may ask for the damage.
+ * thread only.
  */
 final class StoreScrub implements AutoCloseable {
   private static final String PAYLOADS = "payloads ";
@@ -18,20 +16,10 @@ final class StoreScrub implements AutoCloseable {
   private final PayloadScrub payloads = new PayloadScrub();
   private final TableScrub tables = new TableScrub();
 
-  /**
-   * See {@link dev.almadia.raft.store.LogStore#scrub}.
-   *
-   * @param known table files that need no check any more
-   */
-  ScrubStep step(
-      RocksLogStore store,
-      List<DamagedTable> known,
-      String position,
-      int bytes,
-      boolean isLastTry) {
+  /** See {@link dev.almadia.raft.store.LogStore#scrub}. */
+  ScrubStep step(RocksLogStore store, String position, int bytes, boolean isLastTry) {
     if (position.startsWith(TABLES)) {
-      ScrubStep step =
-          tables.step(store, known, position.substring(TABLES.length()), bytes, isLastTry);
+      ScrubStep step = tables.step(store, position.substring(TABLES.length()), bytes, isLastTry);
       return step.next() == null ? step : at(TABLES + step.next(), step);
     }
     if (position.startsWith(PAYLOADS)) {
@@ -51,11 +39,6 @@ final class StoreScrub implements AutoCloseable {
 
   private static ScrubStep at(String next, ScrubStep step) {
     return new ScrubStep(next, step.bytes(), step.damages());
-  }
-
-  /** The damaged table files that the log writer has to take over. */
-  Queue<DamagedTable> foundTables() {
-    return tables.found();
   }
 
   @Override

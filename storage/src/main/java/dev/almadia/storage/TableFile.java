@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.LiveFileMetaData;
 
 /**
  * Reads the rows of a damaged table file without RocksDB, which gives up at the first wrong byte. A
@@ -56,6 +57,21 @@ final class TableFile {
     boolean holds(byte[] key) {
       return Arrays.compareUnsigned(from, key) <= 0 && Arrays.compareUnsigned(key, to) <= 0;
     }
+
+    /** The lowest index of a group in a gap of entries or headers. */
+    long fromIndex(long groupId) {
+      return Math.max(1, indexAt(from, groupId));
+    }
+
+    /** The highest one; less than the lowest if the group lies outside. */
+    long toIndex(long groupId) {
+      return groupId < Keys.groupOfEntry(from) ? 0 : indexAt(to, groupId);
+    }
+
+    private static long indexAt(byte[] key, long groupId) {
+      long group = Keys.groupOfEntry(key);
+      return group == groupId ? Keys.indexOfEntry(key) : group < groupId ? 0 : Long.MAX_VALUE;
+    }
   }
 
   private record Block(long position, int bytes, ByteBuffer firstKey, ByteBuffer lastKey) {}
@@ -88,6 +104,11 @@ final class TableFile {
     this.family = family;
     this.smallestKey = smallestKey;
     this.largestKey = largestKey;
+  }
+
+  static TableFile of(RocksFiles files, LiveFileMetaData table) {
+    return new TableFile(
+        RocksFiles.pathOf(table), files.familyOf(table), table.smallestKey(), table.largestKey());
   }
 
   /** Visits all proven rows, and returns the gaps. A missing file is one gap. */
@@ -154,9 +175,7 @@ final class TableFile {
   }
 
   private static ByteBuffer sized(ByteBuffer from) {
-    byte[] bytes = new byte[(int) varint(from)];
-    from.get(bytes);
-    return ByteBuffer.wrap(bytes);
+    return ByteBuffer.wrap(Varints.getBytes(from));
   }
 
   private <E extends Exception> void walk(Visitor<E> visitor) throws E, IOException {

@@ -8,15 +8,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -29,8 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks the blocks of all table files, in the order of their numbers. A pass ends with the newest
  * file of its start: a compaction checks what it moves into a later one. A position has that
- * number, the number of a file, and the last key that was read in it. One thread, except {@link
- * #found}.
+ * number, the number of a file, and the last key that was read in it. One thread only.
  */
 final class TableScrub implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TableScrub.class);
@@ -38,7 +35,8 @@ final class TableScrub implements AutoCloseable {
   /** What the opening of a file costs of a step. */
   private static final int OPEN_BYTES = 16 << 10;
 
-  private final Queue<DamagedTable> found = new ConcurrentLinkedQueue<>();
+  /** A pass can meet a file again before it is mended. */
+  private final Set<Long> counted = new HashSet<>();
 
   /** Takes the start of a value. Only its size is needed. */
   private final ByteBuffer value = ByteBuffer.allocateDirect(1);
@@ -78,6 +76,7 @@ final class TableScrub implements AutoCloseable {
   }
 
   String start(RocksFiles files) {
+    TableWatch.checkSizes(files);
     close();
     NavigableMap<Long, Path> all = list(files);
     left = all;
@@ -86,10 +85,8 @@ final class TableScrub implements AutoCloseable {
 
   private static NavigableMap<Long, Path> list(RocksFiles files) {
     NavigableMap<Long, Path> all = new TreeMap<>();
-    for (LiveFileMetaData file : files.db().getLiveFilesMetaData()) {
-      long number = Long.parseLong(file.fileName().replaceAll("\\D", ""));
-      all.put(number, Path.of(file.path() + file.fileName()));
-    }
+    files.tables().forEach((number, table) -> all.put(number, RocksFiles.pathOf(table)));
+
     return all;
   }
 
@@ -97,12 +94,8 @@ final class TableScrub implements AutoCloseable {
     return lastNumber + " " + number + " " + HexFormat.of().formatHex(lastKey);
   }
 
-  ScrubStep step(
-      RocksLogStore store,
-      List<DamagedTable> known,
-      String position,
-      int bytesMax,
-      boolean isLastTry) {
+  ScrubStep step(RocksLogStore store, String position, int bytesMax, boolean isLastTry) {
+
     String[] words = position.split(" ", -1);
     long lastNumber = Long.parseLong(words[0]);
     long from = Long.parseLong(words[1]);
@@ -119,7 +112,7 @@ final class TableScrub implements AutoCloseable {
     String nextFile = position(lastNumber, number + 1, new byte[0]);
     // A deleted file keeps its space while it is open.
     boolean isDeleted = cursor != null && Files.notExists(file.getValue());
-    if (isDeleted || DamagedTable.isIn(known, number) || DamagedTable.isIn(found, number)) {
+    if (isDeleted || DamagedTable.isIn(store.files().damagedTables(), number)) {
       close();
       return new ScrubStep(nextFile, 0, 0);
     }
@@ -171,12 +164,11 @@ final class TableScrub implements AutoCloseable {
     return bytes;
   }
 
-  /** Returns 1 for damage, and 0 if RocksDB has deleted the file meanwhile. */
+  /** Returns 1 for new damage, and 0 if RocksDB has deleted the file meanwhile. */
   private int note(
       RocksLogStore store, Cursor open, Path file, RocksDBException failure, boolean isLastTry) {
     // Many files of a pass are deleted before their turn, and a search for each would be slow.
-    LiveFileMetaData table = Files.notExists(file) ? null : store.files().table(open.number);
-    if (table == null) {
+    if (Files.notExists(file) || !store.files().tables().containsKey(open.number)) {
       return 0;
     }
     if (!StoreErrors.has(failure, Status.Code.Corruption)) {
@@ -188,15 +180,8 @@ final class TableScrub implements AutoCloseable {
     }
     LOG.error("the scrub found a damaged block: {}", failure.getMessage());
     store.counters().onCorruptRead();
-    int family = store.files().numberOf(table.columnFamilyName());
-    Map<Long, Integer> replicas = TableRows.harmed(store, table, family, open.rows, open.lastKey);
-    found.add(new DamagedTable(open.number, family, replicas));
-    return 1;
-  }
-
-  /** The damaged files that the log writer has not taken over yet. */
-  Queue<DamagedTable> found() {
-    return found;
+    store.files().damage().suspect(open.number, String.valueOf(failure.getMessage()));
+    return counted.add(open.number) ? 1 : 0;
   }
 
   @Override

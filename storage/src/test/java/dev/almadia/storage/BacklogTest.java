@@ -80,7 +80,7 @@ class BacklogTest {
     PayloadWork.collect(store);
 
     assertThat(store.counters().movedBytes()).isPositive();
-    assertThat(store.harmedReplicas()).isEmpty();
+    assertThat(store.takeDamage()).isEmpty();
     assertThat(store.read(2, 1, rounds, Long.MAX_VALUE)).hasSize(rounds);
   }
 }

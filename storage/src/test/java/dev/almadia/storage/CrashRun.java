@@ -165,7 +165,7 @@ public record CrashRun(long seed, int startedRound, int doneRound, String finger
         store.write(workload.next());
       }
       PayloadWork.collect(store);
-      assertThat(store.harmedReplicas()).isEmpty();
+      assertThat(store.takeDamage()).isEmpty();
     }
   }
 }

@@ -16,6 +16,7 @@ import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.LogStart;
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.NewReplica;
 import dev.almadia.raft.store.ReadBuffers;
@@ -375,11 +376,23 @@ class PayloadFilesTest {
     Files.delete(payloadFiles().get(1));
     restart();
     collect();
-    assertThat(store.harmedReplicas()).containsOnlyKeys(2L);
+    assertThat(store.takeDamage()).extracting(Damage::groupId).containsOnly(2L);
     assertThatThrownBy(() -> store.read(2, 5, 5, 1))
         .hasMessageContaining("index 5")
         .hasMessageContaining("is missing");
     assertHolds(1, 1, 9, ENTRIES);
+
+    store.write(
+        TestLog.repair(
+            2,
+            TestLog.unreadable(store, 2).stream()
+                .map(index -> TestLog.entry(2, 1, index, BYTES))
+                .toList()));
+    collect();
+    restart();
+    collect();
+    assertHolds(2, 1, 1, ENTRIES);
+    assertThat(store.takeDamage()).as("once its entries are repaired").isEmpty();
   }
 
   @Test
@@ -391,7 +404,7 @@ class PayloadFilesTest {
     store.write(synced(destroy(1)));
     collect();
     collect();
-    assertThat(store.harmedReplicas()).containsOnlyKeys(2L);
+    assertThat(store.takeDamage()).extracting(Damage::groupId).containsOnly(2L);
     assertThatThrownBy(() -> store.read(2, 2, 2, 1)).hasMessageContaining("checksum");
     assertHolds(2, 1, 3, 5);
     store.close();

@@ -3,21 +3,17 @@ package dev.almadia.storage;
 
 import static dev.almadia.storage.TestLog.append;
 import static dev.almadia.storage.TestLog.create;
-import static dev.almadia.storage.TestLog.destroy;
 import static dev.almadia.storage.TestLog.entries;
 import static dev.almadia.storage.TestLog.synced;
 import static dev.almadia.storage.TestLog.unsynced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.almadia.raft.core.config.ReplicaId;
-import dev.almadia.raft.store.NewReplica;
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.RestoredGroup;
-import dev.almadia.raft.store.StoreException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,7 +33,6 @@ class RepairingLogStoreTest {
   private static final int MERGED_FILES = 2 * OPTIONS.level0Files();
   private static final int PAYLOAD_BYTES = 9_000;
   private static final int ENTRIES = 5;
-  private static final int SELF = TestLog.SELF.selfId();
 
   @TempDir Path temp;
   private final Map<Long, Long> lastIndexes = new HashMap<>();
@@ -115,7 +110,7 @@ class RepairingLogStoreTest {
   private void letMergeMeetDamage() throws RocksDBException {
     writeDamagedFiles();
     writeFiles();
-    writeUntil(() -> !store.harmedReplicas().isEmpty());
+    writeUntil(() -> !store.opened().files().holes().isEmpty());
   }
 
   /** Merges run beside the writer, which hears of their failure only in a write. */
@@ -143,14 +138,14 @@ class RepairingLogStoreTest {
   }
 
   @Test
-  void theStoreGoesOnAndNamesTheReplicasInTheDamagedFile() throws RocksDBException {
+  void theStoreGoesOnAndLacksOnlyTheDamagedEntry() throws RocksDBException {
     letMergeMeetDamage();
 
-    assertThat(store.harmedReplicas()).isEqualTo(Map.of(2L, SELF, 6L, SELF));
+    assertThat(TestLog.unreadable(store, 2)).containsExactly(3L);
     assertThat(countOf(6)).isEqualTo(lastIndexes.get(6L).intValue());
     assertThat(countOf(3)).isEqualTo(lastIndexes.get(3L).intValue());
     assertThat(store.read(2, ENTRIES + 1, lastIndexes.get(2L), Long.MAX_VALUE)).isNotEmpty();
-    assertThatThrownBy(() -> countOf(2)).isInstanceOf(StoreException.class);
+    assertThat(countOf(2)).isEqualTo(2);
   }
 
   /** The store flushes by itself, after a round or on a timer. */
@@ -179,12 +174,12 @@ class RepairingLogStoreTest {
     assertThat(countOf(3)).isEqualTo(lastIndexes.get(3L).intValue());
     appendTo(3, 10);
 
-    assertThat(store.harmedReplicas()).isEqualTo(Map.of(2L, SELF, 6L, SELF));
+    assertThat(TestLog.unreadable(store, 2)).containsExactly(3L);
     assertThat(countOf(3)).isEqualTo(lastIndexes.get(3L).intValue());
   }
 
   @Test
-  void anotherStartRemembersTheFileAndDoesNotMergeIt() throws RocksDBException {
+  void anotherStartReportsTheHoleAgainAndMergesGoOn() throws RocksDBException {
     letMergeMeetDamage();
 
     reopen();
@@ -192,20 +187,20 @@ class RepairingLogStoreTest {
       writeFiles();
     }
 
-    assertThat(store.harmedReplicas()).containsOnlyKeys(2L, 6L);
+    assertThat(store.takeDamage()).extracting(Damage::groupId).containsOnly(2L);
     assertThat(store.restore()).extracting(RestoredGroup::damage).containsOnlyNulls();
-    assertThat(level0Files(2)).isGreaterThan(MERGED_FILES);
+    writeUntil(() -> level0Files(2) < MERGED_FILES);
   }
 
   /** Merges begin at once, and most of the time fail before the journal is read. */
   @Test
   void damageThatIsMetWhileTheStoreOpensDoesNotKeepItClosed() throws RocksDBException {
     int family = store.opened().files().logOf(2);
-    DamagedTable other = new DamagedTable(999_999, family, Map.of(3L, SELF));
     store.close();
-    DamagedTables.keep(directory, List.of(other));
+    DamagedTables.keep(directory, 999_999, family);
     store = RepairingLogStore.open(directory, OPTIONS);
     writeFiles();
+
     flipEntry(2, 3);
     for (int files = 0; files < 2 * MERGED_FILES; files++) {
       writeFiles();
@@ -214,35 +209,12 @@ class RepairingLogStoreTest {
       appendTo(3, PAYLOAD_BYTES);
     }
     store.close();
-    DamagedTables.keep(directory, List.of());
+    DamagedTables.keep(directory, 999_999, null);
 
     store = RepairingLogStore.open(directory, OPTIONS);
 
-    writeUntil(() -> !store.harmedReplicas().isEmpty());
-    assertThat(store.harmedReplicas()).isEqualTo(Map.of(2L, SELF, 6L, SELF));
+    writeUntil(() -> !store.opened().files().holes().isEmpty());
+    assertThat(TestLog.unreadable(store, 2)).containsExactly(3L);
     assertThat(countOf(3)).isEqualTo(lastIndexes.get(3L).intValue());
-  }
-
-  @Test
-  void whenAllItsReplicasHaveBegunAnewTheFileGoesAndMergesGoOn() throws RocksDBException {
-    letMergeMeetDamage();
-    store.write(synced(destroy(2), destroy(6)));
-    NewReplica later = new NewReplica(ReplicaId.of(SELF, 1), TestLog.CONFIG);
-    store.write(synced(create(2, later), create(6, later)));
-    lastIndexes.remove(2L);
-    lastIndexes.remove(6L);
-
-    assertThat(store.harmedReplicas()).isEmpty();
-    for (int i = 0; i < 2 * MERGED_FILES; i++) {
-      writeFiles();
-    }
-    writeUntil(() -> level0Files(2) < MERGED_FILES);
-    for (long groupId : new long[] {2, 3, 6}) {
-      assertThat(countOf(groupId)).isEqualTo(lastIndexes.get(groupId).intValue());
-    }
-    reopen();
-    assertThat(store.harmedReplicas()).isEmpty();
-    assertThat(store.restore()).hasSize(3).extracting(RestoredGroup::damage).containsOnlyNulls();
-    assertThat(countOf(2)).isEqualTo(lastIndexes.get(2L).intValue());
   }
 }

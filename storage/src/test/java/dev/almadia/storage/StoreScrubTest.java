@@ -8,6 +8,7 @@ import static dev.almadia.storage.TestLog.entries;
 import static dev.almadia.storage.TestLog.synced;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.ScrubStep;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -90,56 +91,34 @@ class StoreScrubTest {
     assertThat(steps).allMatch(step -> step.damages() == 0 && step.bytes() < 2 * STEP_BYTES);
     assertThat(steps.stream().mapToLong(ScrubStep::bytes).sum())
         .isGreaterThan(LARGE_ENTRIES * LARGE_BYTES + 2 * SMALL_ENTRIES * SMALL_BYTES);
-    assertThat(store.harmedReplicas()).isEmpty();
+    assertThat(store.takeDamage()).isEmpty();
   }
 
   @Test
-  void aDamagedPayloadHarmsItsReplicaUntilThatIsGone() {
+  void aDamagedPayloadIsReportedUntilItsReplicaIsGone() {
     flipPayload(store.opened().journal().path(), LARGE, LARGE_ENTRIES, LARGE_BYTES);
 
     assertThat(damagesOfAPass()).isOne();
-    assertThat(store.harmedReplicas()).containsOnlyKeys(LARGE);
+    assertThat(store.takeDamage()).extracting(Damage::groupId).containsOnly(LARGE);
 
     store.write(synced(destroy(LARGE)));
     assertThat(damagesOfAPass()).isZero();
-    assertThat(store.harmedReplicas()).isEmpty();
+    assertThat(store.takeDamage()).isEmpty();
   }
 
   @Test
-  void aDamagedTableIsRememberedAndGoesWithItsReplica() {
+  void aDamagedTableIsMendedAndItsLostEntryReported() {
     Path table = tableOf(store.opened().files().logOf(SMALL));
     flipPayload(table, SMALL, 400, SMALL_BYTES);
 
     assertThat(damagesOfAPass()).isOne();
+    store.lookNow();
     assertThat(store.wantsSync()).isTrue();
     store.write(synced());
-    assertThat(DamagedTables.read(directory)).hasSize(1);
+
     assertThat(damagesOfAPass()).isZero();
-    assertThat(store.harmedReplicas()).containsOnlyKeys(SMALL);
-
-    store.write(synced(destroy(SMALL)));
-    assertThat(store.harmedReplicas()).isEmpty();
-    Waiting.until(() -> !table.toFile().exists());
-  }
-
-  @Test
-  void aTableThatCannotBeOpenedHarmsItsReplicas() {
-    Path table = tableOf(store.opened().files().logOf(SMALL));
-    Image.flip(table, Image.size(table) - 1);
-
-    assertThat(damagesOfAPass()).isOne();
-    assertThat(store.harmedReplicas()).containsOnlyKeys(SMALL);
-  }
-
-  @Test
-  void aDamagedBlockOfHeadersHarmsOnlyTheReplicaInIt() {
-    Path table = tableOf(RocksFiles.HEADERS);
-    Image.flip(table, Image.size(table) / 4);
-    assertThat(store.lastingDamage()).isEmpty();
-
-    assertThat(damagesOfAPass()).isOne();
-    assertThat(store.harmedReplicas()).containsOnlyKeys(SMALL);
-    assertThat(store.lastingDamage()).isEqualTo(table.getFileName().toString());
+    assertThat(store.takeDamage()).extracting(Damage::groupId).containsOnly(SMALL);
+    assertThat(TestLog.unreadable(store, SMALL)).containsExactly(400L);
   }
 
   @Test
@@ -162,6 +141,8 @@ class StoreScrubTest {
     List<ScrubStep> rest = passFrom(withinTable);
 
     assertThat(rest.get(0).damages()).as("the damage before the position").isZero();
-    assertThat(store.harmedReplicas()).containsOnlyKeys(OTHER);
+    store.lookNow();
+    store.write(synced());
+    assertThat(store.takeDamage()).extracting(Damage::groupId).containsOnly(OTHER);
   }
 }

@@ -14,6 +14,7 @@ import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.LogStart;
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.NewReplica;
 import dev.almadia.raft.store.RestoredGroup;
@@ -100,7 +101,10 @@ class TableFaultTest {
     }
     try (RocksLogStore store = RocksLogStore.open(image.root(), StoreOptions.small())) {
       assertCorrupt(() -> store.read(2, 20, 20, 1), "group 2", "index 20");
-      assertCorrupt(() -> store.read(2, 15, 25, 99_999), "group 2", "index 20");
+      assertThat(store.read(2, 15, 25, 99_999)).hasSize(5);
+      assertThatThrownBy(() -> store.read(2, 20, 25, 1))
+          .hasFieldOrPropertyWithValue("index", 20L)
+          .hasMessageContaining(".sst");
       assertCorrupt(() -> store.digest(2, 1, 40), "group 2");
       assertThat(store.counters().corruptReads()).isPositive();
       assertThat(store.header(2, 20).payloadBytes()).isEqualTo(9_000);
@@ -114,7 +118,7 @@ class TableFaultTest {
   }
 
   @Test
-  void flippedTailDamagesItsGroupOnly() throws RocksDBException {
+  void aGroupStartsAlthoughItsLastCommittedEntryIsDamaged() throws RocksDBException {
     Image image = flushed();
     byte[] content = Arrays.copyOf(entries(2, 1, 40, 40, 9_000).get(0).payload(), 64);
     for (Path table : image.files("sst")) {
@@ -124,13 +128,37 @@ class TableFaultTest {
       }
     }
     try (RocksLogStore store = RocksLogStore.open(image.root(), StoreOptions.small())) {
-      Map<Long, RestoredGroup> groups = groups(store);
-      assertThat(groups.get(2L).log()).isNull();
-      assertThat(groups.get(2L).damage()).contains("group 2");
-      assertThat(groups.get(1L).damage()).isNull();
-      assertThat(groups.get(3L).damage()).isNull();
-      assertCorrupt(() -> store.read(2, 1, 1, 1), "group 2", "damaged");
-      store.write(synced(append(3, entries(3, 1, 41, 41, 10))));
+      assertThat(groups(store).values()).extracting(RestoredGroup::damage).containsOnlyNulls();
+      store.write(synced(append(2, entries(2, 1, 41, 41, 10))));
+      assertThat(TestLog.unreadable(store, 2)).containsExactly(40L);
+
+      store.write(TestLog.repair(2, entries(2, 1, 40, 40, 9_000)));
+      assertThat(store.read(2, 1, 41, Long.MAX_VALUE)).hasSize(41);
+    }
+  }
+
+  @Test
+  void aGroupWithADamagedTailIsReadableAndStartsAfterItsRepair() throws RocksDBException {
+    try (RocksLogStore store = RocksLogStore.open(holed(), StoreOptions.small())) {
+      assertThat(groups(store).get(2L).log()).isNull();
+      assertThat(store.takeDamage()).extracting(Damage::fromIndex).containsExactly(40L);
+      assertThat(store.read(2, 1, 40, Long.MAX_VALUE)).hasSize(39);
+
+      store.write(TestLog.repair(2, entries(2, 2, 40, 41, 50)));
+      assertThat(store.restore(2).log()).as("after a copy of another term").isNull();
+      store.write(TestLog.repair(2, entries(2, 1, 40, 41, 50)));
+      assertThat(store.restore(2).log().tail()).hasSize(10);
+
+      GroupWrite replaces = new GroupWrite(2, null, false, null, 40, entries(2, 2, 40, 40, 50), 0);
+      store.write(TestLog.repair(2, entries(2, 1, 40, 40, 50), replaces));
+      assertThat(store.header(2, 40).term()).as("after a repair beside a truncation").isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aDamagedGroupTakesNoEntries() throws RocksDBException {
+    try (RocksLogStore store = RocksLogStore.open(holed(), StoreOptions.small())) {
+      assertThat(groups(store).get(2L).damage()).contains("group 2");
       assertThatThrownBy(() -> store.write(synced(append(2, entries(2, 1, 41, 41, 10)))))
           .isInstanceOf(IllegalStateException.class);
     }
@@ -229,10 +257,11 @@ class TableFaultTest {
     Thread writer = Thread.currentThread();
     var wasHereTooEarly = new CompletableFuture<Boolean>();
     try (RocksLogStore store = RocksLogStore.open(holed(), StoreOptions.small())) {
+      assertThat(groups(store).get(2L).damage()).isNotNull();
       TableFileTasks.Task slowRemoval =
           () -> {
             Waiting.until(() -> writer.getState() == Thread.State.WAITING);
-            wasHereTooEarly.complete(store.isHere(2, ReplicaId.of(1, 3)));
+            wasHereTooEarly.complete(store.states().get(2L).meta().selfId() == ReplicaId.of(1, 3));
           };
       store.fileWork().add(slowRemoval);
 
@@ -245,6 +274,7 @@ class TableFaultTest {
   @Test
   void damagedGroupDoesNotComeBackAsWhatItWas() throws RocksDBException {
     try (RocksLogStore store = RocksLogStore.open(holed(), StoreOptions.small())) {
+      assertThat(groups(store).get(2L).damage()).isNotNull();
       assertThatThrownBy(() -> store.write(synced(create(2, life(0)))))
           .isInstanceOf(IllegalStateException.class);
     }
@@ -254,6 +284,7 @@ class TableFaultTest {
   void damagedGroupIsDestroyedAndLeavesItsLife() throws RocksDBException {
     Path live = holed();
     try (RocksLogStore store = RocksLogStore.open(live, StoreOptions.small())) {
+      assertThat(groups(store).get(2L).damage()).isNotNull();
       store.write(synced(TestLog.destroy(2)));
       assertThat(groups(store)).containsOnlyKeys(1L, 3L);
     }
@@ -290,11 +321,16 @@ class TableFaultTest {
             (files, options) -> {
               files.db().delete(files.log(1), options, Keys.entry(1, 10));
               files.db().delete(files.headers(), options, Keys.entry(2, 20));
+              files.db().delete(files.log(2), options, Keys.entry(2, 20));
               files.db().delete(files.headers(), options, Keys.entry(3, 40));
             });
     try (RocksLogStore store = RocksLogStore.open(live, StoreOptions.small())) {
       assertCorrupt(() -> store.read(1, 10, 10, 1), "group 1", "index 10", "missing");
-      assertCorrupt(() -> store.read(1, 9, 11, 999), "group 1", "index 10", "missing");
+      assertThat(store.read(1, 9, 11, 999)).hasSize(1);
+      for (long offset : new long[] {0, 18, 21, 39}) {
+        assertThat(store.indexOfOffset(2, offset)).isEqualTo(offset + 1);
+      }
+      assertCorrupt(() -> store.indexOfOffset(2, 19), "index 20");
       assertCorrupt(() -> store.header(2, 20), "group 2", "index 20", "missing");
       assertThat(groups(store).get(3L).damage()).contains("index 40", "headers end at 39");
     }
@@ -327,7 +363,7 @@ class TableFaultTest {
             });
     try (RocksLogStore store = RocksLogStore.open(live, StoreOptions.small())) {
       assertCorrupt(() -> store.read(1, 11, 11, 1), "group 1", "index 11", "checksum");
-      assertCorrupt(() -> store.header(2, 10), "group 2", "index 10", "checksum");
+      assertThat(store.header(2, 10)).isEqualTo(TestLog.entry(2, 1, 10, 50).header());
     }
   }
 

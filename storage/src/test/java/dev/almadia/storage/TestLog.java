@@ -9,11 +9,14 @@ import dev.almadia.raft.core.HardState;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.store.GroupWrite;
+import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.NewReplica;
+import dev.almadia.raft.store.Repair;
 import dev.almadia.raft.store.WriteRound;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 
 /** Makes entries and rounds for tests; everything follows from its arguments. */
 final class TestLog {
@@ -45,6 +48,18 @@ final class TestLog {
 
   static WriteRound synced(GroupWrite... writes) {
     return new WriteRound(0, List.of(writes), true);
+  }
+
+  static WriteRound repair(long groupId, List<Entry> copies, GroupWrite... writes) {
+    return new WriteRound(
+        0, List.of(writes), true, List.of(new Repair(groupId, SELF.selfId(), copies)));
+  }
+
+  /** The indexes of all entries that a probe cannot read. */
+  static List<Long> unreadable(LogStore store, long groupId) {
+    return store.probe(groupId, 1, Long.MAX_VALUE, Long.MAX_VALUE).damage().stream()
+        .flatMap(range -> LongStream.rangeClosed(range.fromIndex(), range.toIndex()).boxed())
+        .toList();
   }
 
   static WriteRound unsynced(GroupWrite... writes) {

@@ -5,7 +5,6 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.log.Checkpoint;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -179,15 +178,7 @@ public interface LogStore extends AutoCloseable {
   }
 
   /**
-   * Ids of the replicas with entries in damaged files, by group id. They keep running and should be
-   * rebuilt from other replicas.
-   */
-  default Map<Long, Integer> harmedReplicas() {
-    return Map.of();
-  }
-
-  /**
-   * The name of a damaged file that no rebuilt replica frees; empty if there is none. Any thread.
+   * The name of a damaged file that the store cannot mend yet; empty if there is none. Any thread.
    */
   default String lastingDamage() {
     return "";
@@ -195,7 +186,7 @@ public interface LogStore extends AutoCloseable {
 
   /**
    * Reads and checks about so many stored bytes, past all caches. Damage shows in {@link
-   * #harmedReplicas}. One thread at a time; it blocks.
+   * #takeDamage}. One thread at a time; it blocks.
    *
    * @param position from the last step, also of an earlier process; empty to begin a pass
    * @param isLastTry whether bytes that the device refuses to read count as damaged

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+
+/**
+ * Derives the lost rows of a damaged file of headers. Each header has a copy: in its entry's row,
+ * or in the round that holds its large payload. One thread only.
+ */
+final class LostHeaders {
+  /** Takes the place of a header without a copy. It reads as damage, and keeps the log's length. */
+  private static final byte[] UNKNOWN = new byte[1];
+
+  private final RocksFiles files;
+  private final MendedRows rows;
+  private final long fileBytes;
+  private final Map<Long, List<PayloadShare>> shares = new HashMap<>();
+
+  /** By group, the blocked headers whose entries have no row. */
+  private final Map<Long, NavigableSet<Long>> wanted = new TreeMap<>();
+
+  LostHeaders(RocksFiles files, MendedRows rows, long fileBytes) {
+    this.files = files;
+    this.rows = rows;
+    this.fileBytes = fileBytes;
+  }
+
+  /** Returns the indexes that have no copy, by group. */
+  Map<Long, NavigableSet<Long>> replace(Map<Long, GroupMeta> groups, List<TableFile.Gap> gaps)
+      throws RocksDBException, IOException, TableMender.Obstacle {
+    readShares();
+    for (Map.Entry<Long, GroupMeta> group : groups.entrySet()) {
+      if (!group.getValue().destroyed()) {
+        deriveTail(group.getKey(), group.getValue());
+        for (TableFile.Gap gap : gaps) {
+          deriveCommitted(group.getKey(), group.getValue(), gap);
+        }
+      }
+    }
+    NavigableSet<Long> payloadFiles = new TreeSet<>();
+    wanted.forEach(
+        (groupId, indexes) ->
+            indexes.forEach(
+                index ->
+                    sharesOf(groupId, index)
+                        .forEach(share -> payloadFiles.add(share.start().file()))));
+    for (long file : payloadFiles.descendingSet()) {
+      readRounds(new JournalFile(files.journalFolder(), file));
+    }
+    wanted.values().removeIf(Set::isEmpty);
+    for (Map.Entry<Long, GroupMeta> group : groups.entrySet()) {
+      long groupId = group.getKey();
+      for (long index : wanted.getOrDefault(groupId, new TreeSet<>())) {
+        rows.put(Keys.entry(groupId, index), UNKNOWN);
+      }
+      rows.hideAfter(groupId, group.getValue().destroyed() ? 0 : endOf(groupId, group.getValue()));
+    }
+    return wanted;
+  }
+
+  /** Leaves out the shares of discarded logs. */
+  private void readShares() throws RocksDBException {
+    Map<Long, JournalPlace> discards = new HashMap<>();
+    try (RocksIterator all = files.db().newIterator(files.family(RocksFiles.SHARES))) {
+      for (all.seekToFirst(); all.isValid(); all.next()) {
+        if (PayloadShare.isDiscardKey(all.key())) {
+          discards.put(
+              PayloadShare.groupOfDiscardKey(all.key()),
+              JournalPlace.decode(ByteBuffer.wrap(all.value())));
+          continue;
+        }
+        PayloadShare share = PayloadShare.decode(all.key(), all.value());
+        if (!share.start().isBefore(discards.getOrDefault(share.groupId(), share.start()))) {
+          shares.computeIfAbsent(share.groupId(), id -> new ArrayList<>()).add(share);
+        }
+      }
+      all.status();
+    }
+  }
+
+  private Stream<PayloadShare> sharesOf(long groupId, long index) {
+    return shares.getOrDefault(groupId, List.of()).stream()
+        .filter(share -> index >= share.firstIndex() && index <= share.lastIndex());
+  }
+
+  /** Behind the commit index, a blocked header exists if anything else tells of its entry. */
+  private void deriveTail(long groupId, GroupMeta meta) throws RocksDBException {
+    boolean exists = true;
+    // The last committed header has the term that the others must follow.
+    for (long index = Math.max(meta.commitIndex(), meta.prev().index() + 1); exists; index++) {
+      byte[] key = Keys.entry(groupId, index);
+      if (!rows.isBlocked(key)) {
+        exists = index == meta.commitIndex() || files.get(RocksFiles.HEADERS, key) != null;
+      } else if (!maybeDerive(key)) {
+        exists = index == meta.commitIndex() || sharesOf(groupId, index).findAny().isPresent();
+        if (exists || files.holeAt(groupId, index) != null) {
+          want(groupId, index);
+        }
+      }
+    }
+  }
+
+  /**
+   * A gap can span whole logs. Only their newest blocked headers fit into its bytes; older files
+   * have the others.
+   */
+  private void deriveCommitted(long groupId, GroupMeta meta, TableFile.Gap gap)
+      throws RocksDBException {
+    long left = Math.min(fileBytes, gap.bytes()) / HeaderCodec.ROW_BYTES + 1;
+    long fromIndex = Math.max(gap.fromIndex(groupId), meta.prev().index() + 1);
+    for (long index = Math.min(gap.toIndex(groupId), meta.commitIndex());
+        index >= fromIndex && left > 0;
+        index--) {
+      byte[] key = Keys.entry(groupId, index);
+      if (rows.isBlocked(key)) {
+        left--;
+        if (!maybeDerive(key)) {
+          want(groupId, index);
+        }
+      }
+    }
+  }
+
+  private boolean maybeDerive(byte[] key) throws RocksDBException {
+    byte[] header = HeaderCodec.derive(key, files.get(files.logOf(Keys.groupOfEntry(key)), key));
+    if (header != null) {
+      rows.put(key, header);
+    }
+    return header != null;
+  }
+
+  private void want(long groupId, long index) {
+    wanted.computeIfAbsent(groupId, id -> new TreeSet<>()).add(index);
+  }
+
+  /**
+   * Takes each wanted header from its newest share, because earlier ones hold truncated entries.
+   */
+  private void readRounds(JournalFile file)
+      throws IOException, RocksDBException, TableMender.Obstacle {
+    Path path = Files.exists(file.path()) ? file.path() : file.payloadPath();
+    DeviceBytes device = new DeviceBytes(path);
+    ByteBuffer content = ByteBuffer.wrap(device.read(0, (int) device.size()));
+    if (!device.unreadPages().isEmpty()) {
+      throw new TableMender.Obstacle(path + " has copies of its rows, and cannot be read");
+    }
+    long incarnation = Objects.requireNonNull(files.flushedRound()).incarnation();
+    for (int at = 0; at < content.limit(); ) {
+      int bytes = RoundRecord.bytesAt(content, at, incarnation);
+      if (bytes > 0) {
+        RoundRecord.forEach(
+            content.slice(at, bytes),
+            (family, key, value, isRange) -> {
+              if (RocksFiles.isLog(family) && !isRange && value.hasRemaining()) {
+                take(
+                    RoundRecord.bytes(key),
+                    value,
+                    new JournalPlace(
+                        file.number(), value.arrayOffset() + HeaderCodec.HEADER_BYTES));
+              }
+            });
+      }
+      at += Math.max(bytes, RoundRecord.ALIGNMENT);
+    }
+  }
+
+  private void take(byte[] key, ByteBuffer logRow, JournalPlace place) throws RocksDBException {
+    long groupId = Keys.groupOfEntry(key);
+    long index = Keys.indexOfEntry(key);
+    Set<Long> indexes = wanted.get(groupId);
+    if (indexes == null
+        || !indexes.contains(index)
+        || sharesOf(groupId, index).anyMatch(share -> place.isBefore(share.start()))
+        || sharesOf(groupId, index).noneMatch(share -> share.start().file() == place.file())) {
+      return;
+    }
+    byte[] header = HeaderCodec.derive(key, RoundRecord.bytes(logRow));
+    if (header != null) {
+      rows.put(key, HeaderCodec.withPlace(ByteBuffer.wrap(header), place));
+      indexes.remove(index);
+    }
+  }
+
+  /**
+   * A share can reach past the log's end. Those entries were truncated, and their term is an
+   * earlier one.
+   */
+  private long endOf(long groupId, GroupMeta meta) throws RocksDBException {
+    long term = meta.prev().term();
+    for (long index = Math.max(meta.commitIndex(), meta.prev().index() + 1); ; index++) {
+      byte[] key = Keys.entry(groupId, index);
+      byte[] row = rows.isBlocked(key) ? null : files.get(RocksFiles.HEADERS, key);
+      long next =
+          row == null || row.length < HeaderCodec.ROW_BYTES ? term : ByteBuffer.wrap(row).getLong();
+      if (index > meta.commitIndex() && (row == null || next < term)) {
+        return index - 1;
+      }
+      term = next;
+    }
+  }
+}

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.core.NewerVersionException;
+import dev.almadia.raft.store.Damage;
+import dev.almadia.raft.store.StoreException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+
+/**
+ * Makes the removal of a damaged table file safe. Without the file, a lost row would seem absent,
+ * or an older one would take its place. Each family has its own rule against that. One thread only.
+ */
+final class LostRows {
+  private final RocksFiles files;
+  private final LiveFileMetaData table;
+  private final int family;
+  private final MendedRows rows;
+  private final @Nullable GroupTable running;
+
+  /** The groups that the file may cover, destroyed ones too. Empty for meta rows and shares. */
+  private final Map<Long, GroupMeta> groups = new TreeMap<>();
+
+  private final List<Hole> holes = new ArrayList<>();
+
+  LostRows(
+      RocksFiles files, LiveFileMetaData table, MendedRows rows, @Nullable GroupTable running) {
+    this.files = files;
+    this.table = table;
+    this.family = files.familyOf(table);
+    this.rows = rows;
+    this.running = running;
+    if (family != RocksFiles.META && family != RocksFiles.SHARES) {
+      MetaRows.forEach(files, this::addGroup);
+    }
+  }
+
+  private void addGroup(long groupId, byte[] row) {
+    GroupMeta meta = decode(groupId, row);
+    if (meta != null
+        && groupId >= Keys.groupOfEntry(table.smallestKey())
+        && groupId <= Keys.groupOfEntry(table.largestKey())
+        && (!RocksFiles.isLog(family) || files.logOf(groupId) == family)) {
+      groups.put(groupId, meta);
+    }
+  }
+
+  /** Null for a group that cannot start anyway. */
+  private static @Nullable GroupMeta decode(long groupId, byte[] row) {
+    try {
+      return GroupMeta.decode(row, groupId);
+    } catch (NewerVersionException | IllegalArgumentException e) {
+      return null;
+    }
+  }
+
+  boolean isTrimmed(byte[] key) {
+    GroupMeta meta = key.length == Keys.ENTRY_KEY_BYTES ? groups.get(Keys.groupOfEntry(key)) : null;
+    return meta != null && Keys.indexOfEntry(key) <= meta.prev().index();
+  }
+
+  /**
+   * Writes what takes the place of the lost rows and range deletes. The readable rows must be
+   * written by now.
+   */
+  List<Hole> replace(List<TableFile.Gap> gaps)
+      throws RocksDBException, IOException, TableMender.Obstacle {
+    if (RocksFiles.isLog(family)) {
+      for (Map.Entry<Long, GroupMeta> group : groups.entrySet()) {
+        replaceEntries(group.getKey(), group.getValue(), gaps);
+      }
+    } else if (family == RocksFiles.HEADERS) {
+      new LostHeaders(files, rows, table.size())
+          .replace(groups, gaps)
+          .forEach((groupId, lost) -> addHole(groupId, lost.first(), lost.last(), -1));
+    } else if (!gaps.isEmpty()) {
+      Predicate<byte[]> isInGap = key -> gaps.stream().anyMatch(gap -> gap.holds(key));
+      switch (family) {
+        case RocksFiles.META -> replaceMetaRows(isInGap);
+        case RocksFiles.STATE -> replaceCheckpoints(isInGap);
+        default -> replaceShares();
+      }
+    }
+    return holes;
+  }
+
+  /** A read compares each entry with its header, so an older row within a log does no harm. */
+  private void replaceEntries(long groupId, GroupMeta meta, List<TableFile.Gap> gaps)
+      throws RocksDBException {
+    long lastIndex;
+    try (HeaderTable headers = new HeaderTable(files, groupId)) {
+      lastIndex = meta.destroyed() ? 0 : Math.max(meta.commitIndex(), headers.lastIndex());
+      rows.hideAfter(groupId, lastIndex);
+    } catch (StoreException e) {
+      // Its headers will be derived from these rows.
+      lastIndex = Long.MAX_VALUE - 1;
+    }
+    for (TableFile.Gap gap : gaps) {
+      addHole(
+          groupId,
+          Math.max(gap.fromIndex(groupId), meta.prev().index() + 1),
+          Math.min(gap.toIndex(groupId), lastIndex),
+          gap.unreadPosition());
+    }
+  }
+
+  private void addHole(long groupId, long fromIndex, long toIndex, long unreadPosition) {
+    if (fromIndex > toIndex) {
+      return;
+    }
+    long number = DamagedTable.numberOf(table.fileName());
+    String fault =
+        unreadPosition >= 0
+            ? "gives an I/O error at byte " + unreadPosition
+            : RocksFiles.isWhole(table) ? "has a wrong checksum" : "is missing or cut short";
+    holes.add(
+        new Hole(
+            number,
+            unreadPosition,
+            new Damage(
+                groupId,
+                fromIndex,
+                toIndex,
+                "the table file " + DamagedTable.nameOf(number) + " " + fault)));
+  }
+
+  /** An older row may lack a vote, so only the memory of a running store can replace one. */
+  private void replaceMetaRows(Predicate<byte[]> isInGap)
+      throws RocksDBException, IOException, TableMender.Obstacle {
+    GroupTable known = running;
+    if (known == null || (isInGap.test(Keys.round()) && rows.isBlocked(Keys.round()))) {
+      throw new TableMender.Obstacle("it may have held the newest terms and votes");
+    }
+    for (Map.Entry<Long, GroupState> group : known.states().entrySet()) {
+      rows.keep(Keys.group(group.getKey()), group.getValue().meta().encode(group.getKey()));
+    }
+    scanOtherFiles(
+        (key, value) -> {
+          if (value != null && Keys.isGroup(key) && isInGap.test(key)) {
+            long groupId = Keys.groupOfMeta(key);
+            GroupMeta meta = decode(groupId, value);
+            // Memory has all replicas except the destroyed ones. An unusable row must stay
+            // unusable.
+            rows.keep(
+                key,
+                meta == null
+                    ? value
+                    : known.faults().containsKey(groupId)
+                        ? new byte[1]
+                        : meta.withDestroyed().encode(groupId));
+          }
+        });
+  }
+
+  /** Any checkpoint will do that the entries can follow. */
+  private void replaceCheckpoints(Predicate<byte[]> isInGap)
+      throws RocksDBException, IOException, TableMender.Obstacle {
+    Map<Long, Long> neededIndexes = new TreeMap<>();
+    for (Map.Entry<Long, GroupMeta> group : groups.entrySet()) {
+      byte[] key = Keys.state(group.getKey());
+      if (isInGap.test(key) && rows.isBlocked(key)) {
+        // A running replica may trim its log up to the checkpoint that it has written.
+        GroupState state = running == null ? null : running.states().get(group.getKey());
+        long index =
+            Math.max(group.getValue().prev().index(), state == null ? 0 : state.checkpointIndex());
+        if (index == 0) {
+          rows.put(key, null);
+        } else {
+          neededIndexes.put(group.getKey(), index);
+        }
+      }
+    }
+    scanOtherFiles(
+        (key, value) -> {
+          long groupId = Keys.groupOfEntry(key);
+          GroupMeta meta = groups.get(groupId);
+          long index = value == null ? 0 : CheckpointCodec.indexOf(value);
+          if (meta != null
+              && index <= meta.commitIndex()
+              && index >= neededIndexes.getOrDefault(groupId, Long.MAX_VALUE)) {
+            rows.put(key, value);
+            neededIndexes.remove(groupId);
+          }
+        });
+    if (!neededIndexes.isEmpty()) {
+      throw new TableMender.Obstacle(
+          "Raft groups " + neededIndexes.keySet() + " have no other checkpoint");
+    }
+  }
+
+  /** Begins with the newest file. */
+  private void scanOtherFiles(TableFile.Visitor<RocksDBException> visitor)
+      throws RocksDBException, IOException {
+    for (LiveFileMetaData other : files.db().getLiveFilesMetaData()) {
+      if (files.familyOf(other) == family && !other.fileName().equals(table.fileName())) {
+        var unused = TableFile.of(files, other).scan(visitor);
+      }
+    }
+  }
+
+  /**
+   * A missing share would free a needed file, so all shares are derived from the headers. One too
+   * many only delays that.
+   */
+  private void replaceShares() throws RocksDBException {
+    try (ReadOptions options = new ReadOptions().setFillCache(false);
+        RocksIterator headers = files.db().newIterator(files.headers(), options)) {
+      PayloadShare share = null;
+      for (headers.seekToFirst(); headers.isValid(); headers.next()) {
+        JournalPlace place = HeaderCodec.placeInHeader(headers.value());
+        long groupId = Keys.groupOfEntry(headers.key());
+        place = place == null ? placeInLog(groupId, headers.key(), headers.value()) : place;
+        if (place != null) {
+          long index = Keys.indexOfEntry(headers.key());
+          int bytes = HeaderCodec.payloadBytes(ByteBuffer.wrap(headers.value()));
+          share =
+              share != null && share.groupId() == groupId && share.start().file() == place.file()
+                  ? share.with(index, bytes)
+                  : new PayloadShare(place, groupId, index, index, bytes);
+          rows.put(share.start().encode(), share.value());
+        }
+      }
+      headers.status();
+    }
+  }
+
+  /** Format 7 had the place of a large payload in the entry's row. */
+  private @Nullable JournalPlace placeInLog(long groupId, byte[] key, byte[] header)
+      throws RocksDBException {
+    boolean isLarge =
+        header.length == HeaderCodec.ROW_BYTES
+            && HeaderCodec.payloadBytes(ByteBuffer.wrap(header))
+                >= StoreOptions.defaults().largePayloadBytes();
+    byte[] row = isLarge ? files.get(files.logOf(groupId), key) : null;
+    return row == null ? null : HeaderCodec.placeInLog(ByteBuffer.wrap(row));
+  }
+}

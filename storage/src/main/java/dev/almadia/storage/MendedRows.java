@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.store.StoreException;
+import dev.almadia.raft.store.StoreException.Reason;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteOptions;
+
+/**
+ * Reads and writes rows while one damaged table file is mended. A look-up goes from the newest file
+ * to the oldest. If it succeeds, its answer is right. If it fails at the damaged file, the key is
+ * <i>blocked</i>: its newest row is in that file or in an older one. One thread only.
+ */
+final class MendedRows implements AutoCloseable {
+  private static final int ROW_COST_BYTES = 96;
+  private static final long FLUSH_PAUSE_NANOS = 1_000_000;
+
+  private final RocksFiles files;
+  private final long table;
+  private final int family;
+  private final long stepBytes;
+  private final WriteOptions writing = new WriteOptions().setDisableWAL(true);
+  private long unflushedBytes;
+
+  MendedRows(RocksFiles files, long table, int family, StoreOptions options) {
+    this.files = files;
+    this.table = table;
+    this.family = family;
+    this.stepBytes = options.memtableBytes() / 2;
+  }
+
+  /**
+   * Whether a key is blocked.
+   *
+   * @throws RocksDBException if the look-up fails for another reason, such as another damaged file
+   */
+  boolean isBlocked(byte[] key) throws RocksDBException {
+    try {
+      byte[] unused = files.get(family, key);
+      return false;
+    } catch (RocksDBException e) {
+      if (StoreErrors.damagedTable(e) != table) {
+        throw e;
+      }
+      return true;
+    }
+  }
+
+  /** Writes a row of the damaged file again, or the newer one that has replaced it. */
+  void keep(byte[] key, byte @Nullable [] value) throws RocksDBException {
+    put(key, isBlocked(key) ? value : files.get(family, key));
+  }
+
+  /** Deletes the row for null. */
+  void put(byte[] key, byte @Nullable [] value) throws RocksDBException {
+    if (value == null) {
+      files.db().delete(files.family(family), writing, key);
+    } else {
+      files.db().put(files.family(family), writing, key, value);
+    }
+    unflushedBytes += ROW_COST_BYTES + (value == null ? 0 : value.length);
+    if (unflushedBytes >= stepBytes) {
+      flush();
+    }
+  }
+
+  /** Deletes a group's rows behind its log. Their only deletes may be in the damaged file. */
+  void hideAfter(long groupId, long lastIndex) throws RocksDBException {
+    files
+        .db()
+        .deleteRange(
+            files.family(family),
+            writing,
+            Keys.entry(groupId, lastIndex + 1),
+            Keys.entry(groupId, Long.MAX_VALUE));
+  }
+
+  /**
+   * Makes all rows durable. It cannot let RocksDB wait, which repeats a failed flush for ever in
+   * this mode.
+   */
+  void flush() throws RocksDBException {
+    unflushedBytes = 0;
+    try (FlushOptions soon = new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
+      files.db().flush(soon, files.all());
+    }
+    for (boolean isDone = false; !isDone; LockSupport.parkNanos(FLUSH_PAUSE_NANOS)) {
+      isDone = files.db().getAggregatedLongProperty("rocksdb.num-immutable-mem-table") == 0;
+      if (files.db().getLongProperty("rocksdb.background-errors") > 0) {
+        throw new StoreException(
+            Reason.IO,
+            "the rows of "
+                + DamagedTable.nameOf(table)
+                + " cannot be written again; the file LOG beside it has the cause");
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    writing.close();
+  }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.storage;
+
+import dev.almadia.raft.store.Damage;
+import dev.almadia.raft.store.Probe;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides when table files are to be mended, and ends the holes that are repaired or trimmed. One
+ * thread at a time looks; any thread may use {@link #due}.
+ */
+final class TableWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(TableWatch.class);
+
+  /** One look reads about so much of all holes. */
+  private static final long LOOK_BYTES = 16 << 20;
+
+  /**
+   * A file that was not mended waits for so many looks, and twice as long each time, because a try
+   * pauses the store.
+   */
+  private static final long RETRY_LOOKS = 10;
+
+  private record Retry(long atLook, long pauseLooks) {}
+
+  private final DataDirectory directory;
+  private final Set<Long> due = new ConcurrentSkipListSet<>();
+  private final Map<Long, Retry> retries = new HashMap<>();
+  private long looks;
+
+  TableWatch(DataDirectory directory) {
+    this.directory = directory;
+  }
+
+  /** The numbers of the files to mend. The log writer removes them. */
+  Set<Long> due() {
+    return due;
+  }
+
+  /** Suspects the files that are missing or short, which RocksDB notices only in a read. */
+  static void checkSizes(RocksFiles files) {
+    files
+        .tables()
+        .forEach(
+            (number, table) -> {
+              if (!RocksFiles.isWhole(table)) {
+                files
+                    .damage()
+                    .suspect(number, RocksFiles.pathOf(table) + " is missing or cut short");
+              }
+            });
+  }
+
+  /** Call it about once a second. It reads nothing while there is no damage. */
+  void look(RocksLogStore store) {
+    looks++;
+    RocksFiles files = store.files();
+    lookAtTables(files);
+    List<Hole> left = new ArrayList<>();
+    for (Hole hole : files.holes()) {
+      Damage range = hole.entries();
+      Probe probe =
+          store.probe(
+              range.groupId(),
+              range.fromIndex(),
+              range.toIndex(),
+              LOOK_BYTES / files.holes().size());
+      long index = probe.damage().isEmpty() ? probe.nextIndex() : probe.damage().get(0).fromIndex();
+      if (index <= range.toIndex()) {
+        left.add(hole.from(index));
+      }
+      if (!probe.damage().isEmpty()
+          && hole.unreadPosition() >= 0
+          && DeviceBytes.isReadable(
+              DamagedTables.setAsidePath(directory, hole.table()), hole.unreadPosition())) {
+        boolean unused = maybeMakeDue(hole.table());
+      }
+    }
+    if (!left.equals(files.holes())) {
+      DamagedTables.keepHoles(directory, left);
+      files.setHoles(left);
+    }
+  }
+
+  void lookAtTables(RocksFiles files) {
+    Map<Long, String> suspects = files.damage().takeTables();
+    if (!suspects.isEmpty()) {
+      suspects.keySet().retainAll(files.tables().keySet());
+    }
+    files
+        .damagedTables()
+        .forEach(table -> suspects.putIfAbsent(table.number(), "it is not mended yet"));
+    // The store would not open again while the whole device refuses reads.
+    if (suspects.isEmpty()
+        || !DeviceBytes.isReadable(Recovery.storeOf(directory).resolve("CURRENT"), 0)) {
+      suspects.forEach(files.damage()::suspect);
+      return;
+    }
+    suspects.forEach(
+        (number, cause) -> {
+          if (maybeMakeDue(number)) {
+            LOG.error("table file {} is damaged: {}", DamagedTable.nameOf(number), cause);
+          }
+        });
+  }
+
+  private boolean maybeMakeDue(long number) {
+    Retry retry = retries.getOrDefault(number, new Retry(0, RETRY_LOOKS));
+    if (looks < retry.atLook() || !due.add(number)) {
+      return false;
+    }
+    retries.put(number, new Retry(looks + retry.pauseLooks(), 2 * retry.pauseLooks()));
+    return true;
+  }
+}
