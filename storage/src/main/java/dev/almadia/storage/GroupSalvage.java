@@ -30,6 +30,7 @@ final class GroupSalvage {
   private final RepairWriter writer;
   private final EntryReader reader;
   private final long stateGroup;
+  private final GapFiller filler;
 
   /**
    * The entries that a run of rounds has appended.
@@ -50,7 +51,8 @@ final class GroupSalvage {
    *
    * @param stateGroup the group that needs no entry before its checkpoint
    */
-  GroupSalvage(RocksFiles files, RepairWriter writer, long stateGroup) {
+  GroupSalvage(RocksFiles files, RepairWriter writer, long stateGroup, GapFiller filler) {
+    this.filler = filler;
     this.files = files;
     this.writer = writer;
     this.reader = new EntryReader(files);
@@ -63,6 +65,7 @@ final class GroupSalvage {
    * @param atGap reads the store as it was before that run
    */
   void mend(long groupId, Written written, ReadOptions atGap) throws RocksDBException {
+    fillGap(groupId, written, atGap);
     try (ReadOptions now = new ReadOptions();
         HeaderTable headers = new HeaderTable(files, groupId)) {
       GroupMeta meta = metaOf(groupId, now);
@@ -96,6 +99,27 @@ final class GroupSalvage {
     }
   }
 
+  private void fillGap(long groupId, Written written, ReadOptions atGap) throws RocksDBException {
+    try (ReadOptions now = new ReadOptions()) {
+      GroupMeta meta = metaOf(groupId, now);
+      GroupMeta before = metaOf(groupId, atGap);
+      if (meta == null
+          || before == null
+          || before.selfId() != meta.selfId()
+          || !Log.isAlone(before)
+          || !Log.isAlone(meta)
+          || meta.configs().size() > 1) {
+        return;
+      }
+      for (Entry standIn : filler.fill(files, groupId, meta, checkpointOf(groupId, now), written)) {
+        writer.write(round -> round.append(files.logOf(groupId), groupId, standIn));
+      }
+    } catch (StoreException e) {
+      // Without its neighbours the hole cannot be filled, so the log ends there.
+      checkIsDamage(e);
+    }
+  }
+
   /** A damaged meta row ends the repair, because a replica cannot be held without it. */
   private @Nullable GroupMeta metaOf(long groupId, ReadOptions when) throws RocksDBException {
     byte[] row = files.db().get(files.meta(), when, Keys.group(groupId));
@@ -116,7 +140,7 @@ final class GroupSalvage {
   }
 
   private static void checkIsDamage(StoreException failure) {
-    if (failure.reason() != Reason.CORRUPT) {
+    if (failure.reason() != Reason.CORRUPT && StoreErrors.damagedTable(failure) == 0) {
       throw failure;
     }
   }

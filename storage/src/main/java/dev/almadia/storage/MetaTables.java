@@ -3,24 +3,57 @@ package dev.almadia.storage;
 
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.Options;
-import org.rocksdb.ReadOptions;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.SstFileReader;
-import org.rocksdb.SstFileReaderIterator;
 
 /**
- * Reads the table files of the family {@code meta} while the store is closed. They are few and
+ * The table files of the family {@code meta}, read while the store is closed. They are few and
  * small.
  */
 final class MetaTables {
-  private MetaTables() {}
+  /**
+   * By group: its newest readable row. While the files are read, an empty one stands for a
+   * deletion.
+   */
+  private final Map<Long, byte[]> rows = new TreeMap<>();
+
+  private @Nullable RoundStamp stamp;
+  private @Nullable StoreException loss;
+  private boolean lacksStamp;
+
+  /**
+   * Reads all rows that a checksum proves.
+   *
+   * @throws StoreException WRONG_DIRECTORY
+   */
+  MetaTables(DataDirectory directory, Manifest manifest) throws IOException {
+    for (Manifest.Table table : newestFirst(manifest)) {
+      Path file = manifest.pathOf(table.number());
+      TableFile content =
+          new TableFile(
+              file,
+              RocksFiles.META,
+              TableBounds.userKey(table.smallest()),
+              TableBounds.userKey(table.largest()));
+      for (TableFile.Gap gap : content.<IOException>scan(this::take)) {
+        lacksStamp |= stamp == null && gap.holds(Keys.round());
+        loss = loss == null ? lossOf(file, gap) : loss;
+      }
+    }
+    rows.values().removeIf(row -> row.length == 0);
+    if (stamp != null && stamp.incarnation() != Recovery.incarnationOf(directory)) {
+      throw new StoreException(
+          Reason.WRONG_DIRECTORY,
+          "the store in " + directory.path() + " was made for another directory");
+    }
+  }
 
   /** Of two files with the same key, the earlier one has the newer row. */
   static List<Manifest.Table> newestFirst(Manifest manifest) {
@@ -32,58 +65,40 @@ final class MetaTables {
         .toList();
   }
 
-  /**
-   * The newest round in these files; 0 if there is none.
-   *
-   * @throws StoreException CORRUPT, WRONG_DIRECTORY or IO
-   */
-  static long flushedRound(
-      DataDirectory directory, Manifest manifest, List<Manifest.Table> newestFirst) {
-    for (Manifest.Table table : newestFirst) {
-      RoundStamp stamp = stampIn(manifest.pathOf(table.number()));
-      if (stamp != null) {
-        if (stamp.incarnation() != Recovery.incarnationOf(directory)) {
-          throw new StoreException(
-              Reason.WRONG_DIRECTORY,
-              "the store in " + directory.path() + " was made for another directory");
-        }
-        return stamp.round();
-      }
-    }
-    return 0;
-  }
-
-  private static @Nullable RoundStamp stampIn(Path file) {
-    RocksLibrary.load();
-    try (Options options = new Options();
-        ReadOptions reading = new ReadOptions();
-        SstFileReader reader = new SstFileReader(options)) {
-      reader.open(file.toString());
-      try (SstFileReaderIterator rows = reader.newIterator(reading)) {
-        rows.seekToFirst();
-        rows.status();
-        return rows.isValid() && Arrays.equals(rows.key(), Keys.round())
-            ? RoundStamp.decode(ByteBuffer.wrap(rows.value()))
-            : null;
-      }
-    } catch (RocksDBException e) {
-      throw Recovery.doesNotOpen(file, e);
+  private void take(byte[] key, byte @Nullable [] value) {
+    if (Keys.isGroup(key)) {
+      rows.putIfAbsent(Keys.groupOfMeta(key), value == null ? new byte[0] : value);
+    } else if (stamp == null && value != null && Arrays.equals(key, Keys.round())) {
+      stamp = RoundStamp.decode(ByteBuffer.wrap(value));
     }
   }
 
-  /**
-   * Checks every block of a file.
-   *
-   * @throws StoreException CORRUPT or IO
-   */
-  static void verify(Path file) {
-    RocksLibrary.load();
-    try (Options options = new Options();
-        SstFileReader reader = new SstFileReader(options)) {
-      reader.open(file.toString());
-      reader.verifyChecksum();
-    } catch (RocksDBException e) {
-      throw Recovery.doesNotOpen(file, e);
-    }
+  private static StoreException lossOf(Path file, TableFile.Gap gap) {
+    boolean isUnreadable = gap.unreadPosition() >= 0;
+    return FileContent.damage(
+        "the store does not open without its terms and votes: "
+            + (isUnreadable
+                ? FileContent.refusal(file, gap.unreadPosition())
+                : file + " is damaged or missing"),
+        isUnreadable);
+  }
+
+  /** The newest round in the files; 0 if there is none. */
+  long flushedRound() {
+    return stamp == null ? 0 : stamp.round();
+  }
+
+  /** Whether the flushed round may be too low, because its newest row is lost. */
+  boolean lacksStamp() {
+    return lacksStamp;
+  }
+
+  /** Names a file that has lost rows; null if none has. */
+  @Nullable StoreException loss() {
+    return loss;
+  }
+
+  Map<Long, byte[]> rows() {
+    return rows;
   }
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
+import dev.almadia.raft.store.StoreException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,12 +34,12 @@ final class StoreCheck {
     long markedRound =
         SyncedMark.read(Recovery.markOf(directory), Recovery.incarnationOf(directory));
     manifest = Manifest.read(store);
-    List<Manifest.Table> meta = MetaTables.newestFirst(manifest);
-    if (readsGroups) {
-      meta.forEach(table -> MetaTables.verify(manifest.pathOf(table.number())));
+    MetaTables meta = new MetaTables(directory, manifest);
+    StoreException loss = meta.loss();
+    if (loss != null && (readsGroups || meta.lacksStamp())) {
+      throw loss;
     }
-    journal =
-        Recovery.scan(directory, MetaTables.flushedRound(directory, manifest, meta), markedRound);
+    journal = Recovery.scan(directory, meta.flushedRound(), markedRound);
     String damage = journal.damage();
     if (damage != null && manifest.hasBadEnd()) {
       throw FileContent.damage(

@@ -89,7 +89,13 @@ public final class StoreRepair implements AutoCloseable {
    * @param otherDamage damage beside the store that counts like that of the journal; null if none
    * @param isTrial whether only the result is wanted, and no commit
    */
-  public record Order(long stateGroup, @Nullable String otherDamage, boolean isTrial) {}
+  public record Order(
+      long stateGroup, @Nullable String otherDamage, boolean isTrial, GapFiller filler) {
+    /** An order that fills no gap. */
+    public Order(long stateGroup, @Nullable String otherDamage, boolean isTrial) {
+      this(stateGroup, otherDamage, isTrial, GapFiller.none());
+    }
+  }
 
   private StoreRepair(
       DataDirectory directory,
@@ -114,7 +120,7 @@ public final class StoreRepair implements AutoCloseable {
             new PayloadPlacer(directory, files, options),
             Recovery.incarnationOf(directory),
             new JournalPlace(lastFile.number(), 0));
-    this.mending = new GroupSalvage(files, writer, stateGroup);
+    this.mending = new GroupSalvage(files, writer, stateGroup, order.filler());
     this.rounds = new JournalSalvage(files, writer, mending);
   }
 
@@ -129,11 +135,12 @@ public final class StoreRepair implements AutoCloseable {
       throw new StoreException(Reason.NOT_FOUND, directory.path() + " holds no data yet");
     }
     RepairFiles copies = new RepairFiles(directory);
+    StoreSalvage found = new StoreSalvage(directory, copies);
     RocksFiles files = null;
     StoreRepair repair = null;
     boolean isOpen = false;
     try {
-      StoreSalvage found = new StoreSalvage(directory, copies);
+
       JournalScan journal = found.run(options);
       files = RocksFiles.open(directory, copies.storeCopy(), options, true);
       repair = new StoreRepair(directory, journal, files, options, order);
@@ -141,9 +148,9 @@ public final class StoreRepair implements AutoCloseable {
       isOpen = true;
       return repair;
     } catch (RocksDBException e) {
-      throw withRealPaths(copies, Recovery.doesNotOpen(copies.storeCopy(), e));
+      throw found.explain(Recovery.doesNotOpen(copies.storeCopy(), e));
     } catch (StoreException e) {
-      throw withRealPaths(copies, e);
+      throw found.explain(e);
     } catch (NewerVersionException e) {
       throw newer(e.found());
     } catch (IllegalArgumentException e) {
@@ -155,10 +162,6 @@ public final class StoreRepair implements AutoCloseable {
         close(repair == null ? null : repair.writer, files, copies);
       }
     }
-  }
-
-  private static StoreException withRealPaths(RepairFiles copies, StoreException e) {
-    return new StoreException(e.reason(), copies.withRealPaths(String.valueOf(e.getMessage())), e);
   }
 
   private static StoreException newer(String found) {
@@ -182,8 +185,8 @@ public final class StoreRepair implements AutoCloseable {
   private void salvage(StoreSalvage found) throws IOException, RocksDBException {
     journalDamage = found.damage() == null ? journalDamage : found.damage();
     hasOldRows = found.hasOldRows();
-    for (Map.Entry<Long, GroupMeta> row : found.metaRows().entrySet()) {
-      writer.putMeta(row.getKey(), row.getValue());
+    for (Map.Entry<Long, byte[]> row : found.metaRows().entrySet()) {
+      writer.putMeta(row.getKey(), GroupMeta.decode(row.getValue(), row.getKey()));
     }
     try (rounds) {
       rounds.replay(journal, found.doubtsEnd(journal) ? Long.MAX_VALUE : journal.lastRound());
@@ -284,7 +287,7 @@ public final class StoreRepair implements AutoCloseable {
       }
       hold();
     } catch (RocksDBException e) {
-      throw withRealPaths(copies, StoreErrors.of(e, "a meta row cannot be made anew"));
+      throw StoreErrors.of(e, "a meta row cannot be made anew");
     }
     describe();
   }
@@ -350,7 +353,9 @@ public final class StoreRepair implements AutoCloseable {
       Path kept = copies.keepJournal(journal, rounds.lastRound());
       copies.moveMark(kept);
       for (Map.Entry<Long, Group> group : groups.entrySet()) {
-        if (group.getValue().lostEntries() > 0 || removed.contains(group.getKey())) {
+        if (journalDamage != null
+            || group.getValue().lostEntries() > 0
+            || removed.contains(group.getKey())) {
           copies.keepSegments(kept, group.getKey(), removed.contains(group.getKey()));
         }
       }

@@ -5,7 +5,6 @@ import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +19,7 @@ final class StoreSalvage {
   private final DataDirectory directory;
   private final RepairFiles copies;
   private final List<String> damage = new ArrayList<>();
-  private final MetaSalvage meta = new MetaSalvage();
+  private Map<Long, byte[]> metaRows = Map.of();
   private boolean hasOldRows;
 
   /** Null if the synced mark is damaged. */
@@ -67,10 +66,10 @@ final class StoreSalvage {
       note(e);
       return null;
     }
-    long flushedRound = salvageMeta(manifest);
-    JournalScan journal = hasOldRows ? scanAll(flushedRound) : scan(flushedRound);
+    MetaTables meta = salvageMeta(manifest);
+    JournalScan journal = hasOldRows ? scanAll(meta) : scan(meta.flushedRound());
     // Table files that the manifest has lost may hold the rounds that the journal has released.
-    boolean endsEarly = journal.lastRound() == flushedRound && manifest.mayLackChanges();
+    boolean endsEarly = journal.lastRound() == meta.flushedRound() && manifest.mayLackChanges();
     if (journal.damage() != null && (manifest.hasBadEnd() || endsEarly)) {
       damage.add(manifest.describeEnd());
       return null;
@@ -78,43 +77,38 @@ final class StoreSalvage {
     return journal;
   }
 
-  /** Takes damaged files of meta off the manifest, and returns the newest round in the others. */
-  private long salvageMeta(Manifest manifest) throws IOException {
-    List<Manifest.Table> all = MetaTables.newestFirst(manifest);
-    List<Manifest.Table> intact = new ArrayList<>();
-    List<Manifest.Table> damaged = new ArrayList<>();
-    for (Manifest.Table table : all) {
-      try {
-        MetaTables.verify(manifest.pathOf(table.number()));
-        intact.add(table);
-      } catch (StoreException e) {
-        note(e);
-        damaged.add(table);
-        hasOldRows = true;
-      }
+  /**
+   * Takes the files of meta off the manifest, because RocksDB may refuse them. Their rows are
+   * written anew.
+   */
+  private MetaTables salvageMeta(Manifest manifest) throws IOException {
+    MetaTables meta = new MetaTables(directory, manifest);
+    StoreException loss = meta.loss();
+    if (loss != null) {
+      note(loss);
+      hasOldRows = true;
     }
-    meta.rows().clear();
-    for (int i = all.size() - 1; i >= 0 && !damaged.isEmpty(); i--) {
-      Path file = manifest.pathOf(all.get(i).number());
-      if (Files.exists(file)) {
-        meta.read(FileContent.of(file).bytes());
-      }
-    }
-    manifest.writeWithout(damaged);
-    return MetaTables.flushedRound(directory, manifest, intact);
+    metaRows = meta.rows();
+    manifest.writeWithout(
+        manifest.tables().stream()
+            .filter(
+                table ->
+                    table.family() == RocksFiles.META
+                        || Files.notExists(manifest.pathOf(table.number())))
+            .toList());
+    return meta;
   }
 
   /**
    * Begins as early as the journal allows. A round sets rows without reading any, so it may be
    * applied again if all later rounds follow it.
-   *
-   * @param flushedRound too low if a file of meta is lost
    */
-  private JournalScan scanAll(long flushedRound) throws IOException {
+  private JournalScan scanAll(MetaTables meta) throws IOException {
+    long flushedRound = meta.flushedRound();
     JournalValidator whole = scan(0).trail();
     boolean joins =
         whole.highestRound() >= flushedRound
-            && (hasOldRows || whole.lastSkippedRound() <= flushedRound);
+            && (meta.lacksStamp() || whole.lastSkippedRound() <= flushedRound);
     return scan(joins ? whole.lastSkippedRound() : flushedRound);
   }
 
@@ -134,6 +128,15 @@ final class StoreSalvage {
     return damage.isEmpty() ? null : copies.withRealPaths(String.join("; ", damage));
   }
 
+  /** Words a failure of the copy for the operator. */
+  StoreException explain(StoreException failure) {
+    String what = copies.withRealPaths(String.valueOf(failure.getMessage()));
+    return damage.isEmpty() && StoreErrors.damagedTable(failure) != 0
+        ? new StoreException(
+            Reason.IO, what + "; start the broker, which mends table files itself", failure)
+        : new StoreException(failure.reason(), what, failure);
+  }
+
   /** Whether the rounds behind a gap may have been synced. */
   boolean doubtsEnd(JournalScan journal) {
     return markedRound == null || journal.damage() != null;
@@ -145,7 +148,7 @@ final class StoreSalvage {
   }
 
   /** The meta rows to write before the journal is replayed. */
-  Map<Long, GroupMeta> metaRows() {
-    return meta.rows();
+  Map<Long, byte[]> metaRows() {
+    return metaRows;
   }
 }

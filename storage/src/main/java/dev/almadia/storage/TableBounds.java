@@ -103,7 +103,7 @@ final class TableBounds {
   }
 
   /** A key, from the bytes that it shares with the previous one and its own. */
-  static byte[] joined(byte[] previous, int shared, byte[] own) {
+  private static byte[] joined(byte[] previous, int shared, byte[] own) {
     return ByteBuffer.allocate(shared + own.length).put(previous, 0, shared).put(own).array();
   }
 

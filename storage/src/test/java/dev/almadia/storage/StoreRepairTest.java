@@ -28,6 +28,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -158,6 +159,31 @@ class StoreRepairTest {
     try (RocksLogStore store = RocksLogStore.open(root, OPTIONS)) {
       assertThat(store.openedRound()).isGreaterThan(StoreRepair.SKIPPED_ROUNDS);
     }
+  }
+
+  @Test
+  void standInsKeepTheLaterEntriesOfAReplicaThatIsAlone() {
+    Path root =
+        damage(
+            List.of(
+                synced(create(1, ALONE), create(2)),
+                synced(add(1, 1, 1, 3, 0), add(2, 1, 1, 3, 0)),
+                synced(add(1, 1, 4, 5, 3), add(2, 1, 4, 5, 3)),
+                synced(add(1, 2, 6, 9, 4), add(2, 1, 6, 9, 8)),
+                synced(save(1, 4, 0))),
+            2);
+    GapFiller filler = new GapFiller(Set.of(1L, 2L), entry -> entry.nextOffset() - 1);
+
+    try (DataDirectory directory = DataDirectory.openExisting(root);
+        StoreRepair repair =
+            StoreRepair.open(
+                directory, OPTIONS, new StoreRepair.Order(STATE_GROUP, null, false, filler))) {
+      repair.commit(() -> {});
+    }
+
+    assertThat(filler.gaps(1)).containsExactly(new GapFiller.Gap(3, 5));
+    assertThat(restore(root).values().stream().map(StoreRepairTest::lastIndex))
+        .containsExactly(9L, 3L);
   }
 
   @Test

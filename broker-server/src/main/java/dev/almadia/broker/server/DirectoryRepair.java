@@ -5,8 +5,11 @@ import dev.almadia.broker.cluster.membership.RepairNote;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.MetadataStateMachine;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.partition.log.LocalLosses;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.server.RepairPlan.Outcome;
 import dev.almadia.raft.core.NewerVersionException;
@@ -14,6 +17,7 @@ import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import dev.almadia.storage.DataDirectory;
+import dev.almadia.storage.GapFiller;
 import dev.almadia.storage.StoreOptions;
 import dev.almadia.storage.StoreRepair;
 import java.nio.file.Path;
@@ -24,6 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,12 +43,17 @@ public final class DirectoryRepair implements AutoCloseable {
 
   private final DataDirectory directory;
   private final StoreRepair store;
+  private final GapFiller filler;
   private final RepairPlan plan;
+  private final boolean takesStandIns;
 
-  private DirectoryRepair(DataDirectory directory, StoreRepair store) {
+  private DirectoryRepair(DataDirectory directory, StoreRepair store, GapFiller filler) {
     this.directory = directory;
     this.store = store;
-    this.plan = makePlan();
+    this.filler = filler;
+    MetadataImage image = adoptLoneReplicas(Broker.identity(directory), directory.brokerId());
+    this.takesStandIns = Features.isUsed(Feature.LOST_BATCHES, image);
+    this.plan = makePlan(image);
   }
 
   /**
@@ -53,6 +63,23 @@ public final class DirectoryRepair implements AutoCloseable {
    * @throws StoreException with one line for people; CORRUPT if the damage is beyond repair
    */
   public static DirectoryRepair open(Path path, boolean isTrial) {
+    DirectoryRepair first = open(path, isTrial, GapFiller.none());
+    // Only the salvaged metadata tells the feature level, and which replicas are alone.
+    Set<Long> cut =
+        first.plan.replicas().stream()
+            .filter(
+                one ->
+                    one.outcome() == Outcome.GOES_ON && !one.isMetadata() && one.lostEntries() > 0)
+            .map(RepairPlan.Replica::raftGroupId)
+            .collect(Collectors.toSet());
+    if (cut.isEmpty() || !first.takesStandIns) {
+      return first;
+    }
+    first.close();
+    return open(path, isTrial, new GapFiller(cut, LocalLosses::firstOffsetOf));
+  }
+
+  private static DirectoryRepair open(Path path, boolean isTrial, GapFiller filler) {
     DataDirectory directory = null;
     StoreRepair store = null;
     DirectoryRepair repair = null;
@@ -62,8 +89,8 @@ public final class DirectoryRepair implements AutoCloseable {
           StoreRepair.open(
               directory,
               StoreOptions.defaults().withOpenFilesMax(OPEN_FILES_MAX),
-              new StoreRepair.Order(METADATA, damageOfNote(directory), isTrial));
-      repair = new DirectoryRepair(directory, store);
+              new StoreRepair.Order(METADATA, damageOfNote(directory), isTrial, filler));
+      repair = new DirectoryRepair(directory, store, filler);
       return repair;
     } catch (StoreException e) {
       throw e.reason() == Reason.CORRUPT && directory != null
@@ -143,10 +170,10 @@ public final class DirectoryRepair implements AutoCloseable {
     return image;
   }
 
-  private RepairPlan makePlan() {
+  private RepairPlan makePlan(MetadataImage image) {
     int self = directory.brokerId();
     BrokerIdentity identity = Broker.identity(directory);
-    MetadataImage image = adoptLoneReplicas(identity, self);
+
     StoreRepair.Group metadata = store.groups().get(METADATA);
     boolean isRead = metadata != null && metadata.damage() == null;
     boolean isAlone =
@@ -241,7 +268,8 @@ public final class DirectoryRepair implements AutoCloseable {
         endOffset,
         group.formerEndOffset() - endOffset,
         group.lostEntries(),
-        placed != null && TopicCompaction.isOn(placed.topic().config()));
+        placed != null && TopicCompaction.isOn(placed.topic().config()),
+        filler.gaps(raftGroupId));
   }
 
   public RepairPlan plan() {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.storage.GapFiller;
 import java.util.List;
 
 /**
@@ -36,6 +37,7 @@ public record RepairPlan(int brokerId, String damage, boolean mayLackMore, List<
    * @param lostRecords records that it is known to have had behind them
    * @param lostEntries entries of its log that it is known to lose
    * @param isCompacted whether its topic is compacted
+   * @param gaps lost offsets before the end, which readers skip
    */
   public record Replica(
       long raftGroupId,
@@ -45,7 +47,13 @@ public record RepairPlan(int brokerId, String damage, boolean mayLackMore, List<
       long endOffset,
       long lostRecords,
       long lostEntries,
-      boolean isCompacted) {
+      boolean isCompacted,
+      List<GapFiller.Gap> gaps) {
+
+    /** All records that it is known to lose. */
+    public long allLostRecords() {
+      return lostRecords + gaps.stream().mapToLong(gap -> gap.toOffset() - gap.fromOffset()).sum();
+    }
 
     public boolean isMetadata() {
       return raftGroupId == MetadataImage.METADATA_GROUP;

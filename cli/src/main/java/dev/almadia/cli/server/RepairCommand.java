@@ -17,9 +17,11 @@ import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.raft.store.StoreException;
+import dev.almadia.storage.GapFiller;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -123,11 +125,17 @@ public final class RepairCommand extends ConsoleCommand {
     if (one.outcome() == Outcome.UNUSABLE) {
       return "all records";
     }
-    if (one.lostRecords() > 0 && !one.isMetadata()) {
-      return OffsetCounts.records(one.lostRecords())
-          + (", offsets " + one.endOffset() + " to " + (one.endOffset() + one.lostRecords() - 1));
+    if (one.allLostRecords() > 0 && !one.isMetadata()) {
+      List<GapFiller.Gap> lost = new ArrayList<>(one.gaps());
+      lost.add(new GapFiller.Gap(one.endOffset(), one.endOffset() + one.lostRecords()));
+      return OffsetCounts.records(one.allLostRecords())
+          + lost.stream()
+              .filter(gap -> gap.toOffset() > gap.fromOffset())
+              .map(gap -> gap.fromOffset() + " to " + (gap.toOffset() - 1))
+              .collect(Collectors.joining(", ", ", offsets ", ""));
     }
-    return one.lostEntries() > 0 ? Units.count(one.lostEntries(), "change") : "none";
+    long changes = one.lostEntries() + one.gaps().size();
+    return changes > 0 ? Units.count(changes, "change") : "none";
   }
 
   /** What the table cannot say. */
@@ -144,7 +152,7 @@ public final class RepairCommand extends ConsoleCommand {
     }
     if (plan.losesData() && goOn.stream().anyMatch(one -> !one.isMetadata())) {
       notes.add(
-          "a partition that goes on gives its lost offsets to new records: consumer groups are set back to its end, and programs that store offsets themselves must be too");
+          "a partition that goes on gives the offsets behind its kept end to new records: consumer groups are set back to its end, and programs that store offsets themselves must be too");
     }
     if (goOn.stream().anyMatch(one -> one.isCompacted() && one.lostEntries() > 0)) {
       notes.add(
@@ -179,8 +187,16 @@ public final class RepairCommand extends ConsoleCommand {
       replica.addProperty("partition", one.partition());
       replica.addProperty("outcome", one.outcome().name());
       replica.addProperty("endOffset", one.endOffset());
-      replica.addProperty("lostRecords", one.lostRecords());
+      replica.addProperty("lostRecords", one.allLostRecords());
       replica.addProperty("lostEntries", one.lostEntries());
+      JsonArray gaps = new JsonArray();
+      for (GapFiller.Gap gap : one.gaps()) {
+        JsonObject range = new JsonObject();
+        range.addProperty("fromOffset", gap.fromOffset());
+        range.addProperty("toOffset", gap.toOffset());
+        gaps.add(range);
+      }
+      replica.add("gaps", gaps);
       replicas.add(replica);
     }
     tree.add("replicas", replicas);

@@ -171,7 +171,8 @@ public final class LocalLosses {
     return found.build();
   }
 
-  private static long firstOffsetOf(Entry entry) {
+  /** The offset at which the records of an entry begin. */
+  public static long firstOffsetOf(Entry entry) {
     return switch (entry.kind()) {
       case DATA -> StoredBatches.read(entry.payload()).firstOffset();
       case LOST -> StandIn.of(entry).firstOffset();
