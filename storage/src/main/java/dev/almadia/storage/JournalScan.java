@@ -238,7 +238,7 @@ final class JournalScan {
     checkReached(nextRound - 1);
   }
 
-  private static void begin(PayloadPlacer placer, JournalFile file, RoundCursor round) {
+  private void begin(PayloadPlacer placer, JournalFile file, RoundCursor round) {
     // No place may point to a flipped bit.
     placer.begin(
         new JournalPlace(file.number(), round.start()),
@@ -256,7 +256,10 @@ final class JournalScan {
             "{} at byte {}: a batch is damaged, and the rest of its round is kept; see 'almadia cluster health'",
             file.path(),
             round.start());
-        placer.placeAll();
+        // Only a failed read, which may pass, is worth a format that version 0.1 refuses.
+        if (placer.hasFormat() || !wasReadable(file)) {
+          placer.placeAll();
+        }
       }
     }
   }

@@ -162,17 +162,19 @@ final class Manifest {
     return store.resolve(String.format(Locale.ROOT, "%06d.sst", table));
   }
 
-  /** Lets RocksDB read what was read here. The former file stays as {@code MANIFEST.damaged}. */
+  /** Lets RocksDB read what was read here. The caller has proven that the rest is not needed. */
   void mend() throws IOException {
-    if (hasBadEnd() || records.isCorrected() || isUnreadable()) {
+    if (records.isCorrected() || isUnreadable()) {
       LOG.warn(
-          "{}; the manifest is written anew, and nothing is lost",
-          records.isCorrected() ? file + " has a flipped bit" : describeEnd());
-      Path kept = store.resolve("MANIFEST.damaged");
-      Files.deleteIfExists(kept);
-      Files.createLink(kept, file);
+          "{}; it is written anew, and nothing is lost: check the disk",
+          isUnreadable() ? describeEnd() : file + " has a flipped bit");
       writeWithout(List.of());
-    } else if (!isNamed) {
+    } else if (hasBadEnd()) {
+      // A power cut leaves this, so it must work on a full disk.
+      LOG.warn("{}; it is cut there, and nothing is lost", describeEnd());
+      SafeFiles.cut(file, records.badAt(), CrashPoints.NONE);
+    }
+    if (!isNamed) {
       LOG.warn("{} is damaged or missing; it now names {}", store.resolve(CURRENT), file);
       setCurrent(file);
     }
@@ -181,7 +183,9 @@ final class Manifest {
   /** Replaces the file by one that does not list these tables. */
   void writeWithout(List<Table> removed) throws IOException {
     List<byte[]> changes = new ArrayList<>(records.beforeDamage().subList(0, changeCount));
-    removed.forEach(table -> changes.add(ManifestChange.deleteTable(table)));
+    removed.forEach(
+        table ->
+            changes.add(ManifestChange.deleteTable(table.family(), table.level(), table.number())));
     write(file, changes);
   }
 

@@ -120,9 +120,9 @@ record ManifestChange(
     return into.toByteArray();
   }
 
-  static byte[] deleteTable(Manifest.Table table) {
+  static byte[] deleteTable(int family, int level, long number) {
     ByteArrayOutputStream into = new ByteArrayOutputStream();
-    Varints.put(into, FAMILY, table.family(), DELETED_FILE, table.level(), table.number());
+    Varints.put(into, FAMILY, family, DELETED_FILE, level, number);
     return into.toByteArray();
   }
 

@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
  * <pre>
  * masked crc32c of type and content 4 | content bytes 2 | type 1 | content     little-endian
  * types      1 whole, 2 first, 3 middle, 4 last; less than a header's room at the end of a block is 0
- * content    6 (deleted file) | level | number | 200 (family) | its id
+ * content    see ManifestChange
  * </pre>
  */
 final class ManifestEditor {
@@ -29,9 +29,6 @@ final class ManifestEditor {
 
   private static final int HEADER_BYTES = 7;
   static final int MASK_DELTA = 0xa282ead8;
-  private static final int CHANGE_BYTES_MAX = 64;
-  private static final int DELETED_FILE = 6;
-  private static final int FAMILY = 200;
 
   private ManifestEditor() {}
 
@@ -46,27 +43,15 @@ final class ManifestEditor {
    */
   static void remove(Path store, Place place) throws IOException {
     String current = Files.readString(store.resolve("CURRENT"), StandardCharsets.US_ASCII);
-    ByteBuffer change = ByteBuffer.allocate(CHANGE_BYTES_MAX);
-    putVarint(change, DELETED_FILE);
-    putVarint(change, place.level());
-    putVarint(change, place.number());
-    putVarint(change, FAMILY);
-    putVarint(change, place.familyId());
+    ByteBuffer change =
+        ByteBuffer.wrap(
+            ManifestChange.deleteTable(place.familyId(), place.level(), place.number()));
     try (FileChannel list =
         FileChannel.open(store.resolve(current.strip()), StandardOpenOption.WRITE)) {
       long end = list.size();
-      SafeFiles.writeFully(list, records(change.flip(), (int) (end % BLOCK_BYTES)), end);
+      SafeFiles.writeFully(list, records(change, (int) (end % BLOCK_BYTES)), end);
       list.force(true);
     }
-  }
-
-  private static void putVarint(ByteBuffer into, long value) {
-    long rest = value;
-    while (rest >= 0x80) {
-      into.put((byte) (rest | 0x80));
-      rest >>>= 7;
-    }
-    into.put((byte) rest);
   }
 
   /**

@@ -155,6 +155,9 @@ class JournalFaultTest {
     Path journal = image.journal();
     byte[] whole = Image.contentOf(journal);
     Image.blank(journal, ends.get(3) + 200, 100);
+    try (DataDirectory directory = DataDirectory.openAny(image.root())) {
+      directory.setPayloadFiles();
+    }
     try (FileChannel file = FileChannel.open(journal, StandardOpenOption.WRITE);
         RocksLogStore store = RocksLogStore.open(image.root(), RARE_MARKS)) {
       assertThatThrownBy(() -> store.read(1, 4, 4, 1)).hasMessageContaining("checksum");
