@@ -104,7 +104,7 @@ final class LostHeaders {
     // The last committed header has the term that the others must follow.
     for (long index = Math.max(meta.commitIndex(), meta.prev().index() + 1); exists; index++) {
       byte[] key = Keys.entry(groupId, index);
-      if (!rows.isBlocked(key)) {
+      if (rows.maybeRenew(key)) {
         exists = index == meta.commitIndex() || files.get(RocksFiles.HEADERS, key) != null;
       } else if (!maybeDerive(key)) {
         exists = index == meta.commitIndex() || sharesOf(groupId, index).findAny().isPresent();
@@ -127,7 +127,7 @@ final class LostHeaders {
         index >= fromIndex && left > 0;
         index--) {
       byte[] key = Keys.entry(groupId, index);
-      if (rows.isBlocked(key)) {
+      if (!rows.maybeRenew(key)) {
         left--;
         if (!maybeDerive(key)) {
           want(groupId, index);

@@ -7,6 +7,7 @@ import dev.almadia.raft.store.StoreException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -106,11 +107,20 @@ final class LostRows {
       lastIndex = Long.MAX_VALUE - 1;
     }
     for (TableFile.Gap gap : gaps) {
-      addHole(
-          groupId,
-          Math.max(gap.fromIndex(groupId), meta.prev().index() + 1),
-          Math.min(gap.toIndex(groupId), lastIndex),
-          gap.unreadPosition());
+      long fromIndex = Math.max(gap.fromIndex(groupId), meta.prev().index() + 1);
+      long toIndex = Math.min(gap.toIndex(groupId), lastIndex);
+      // The gap begins with its last readable row. Only as many follow as fit into its bytes.
+      long leftBytes =
+          groupId == Keys.groupOfEntry(gap.from()) ? Math.min(gap.bytes(), table.size()) : 0;
+      for (; fromIndex <= toIndex && leftBytes > 0; fromIndex++) {
+        byte[] key = Keys.entry(groupId, fromIndex);
+        byte[] row = rows.maybeRenew(key) ? files.get(family, key) : null;
+        if (row == null) {
+          break;
+        }
+        leftBytes -= Arrays.equals(key, gap.from()) ? 0 : row.length;
+      }
+      addHole(groupId, fromIndex, toIndex, gap.unreadPosition());
     }
   }
 
@@ -138,7 +148,7 @@ final class LostRows {
   private void replaceMetaRows(Predicate<byte[]> isInGap)
       throws RocksDBException, IOException, TableMender.Obstacle {
     GroupTable known = running;
-    if (known == null || (isInGap.test(Keys.round()) && rows.isBlocked(Keys.round()))) {
+    if (known == null || (isInGap.test(Keys.round()) && !rows.maybeRenew(Keys.round()))) {
       throw new TableMender.Obstacle("it may have held the newest terms and votes");
     }
     for (Map.Entry<Long, GroupState> group : known.states().entrySet()) {
@@ -168,7 +178,7 @@ final class LostRows {
     Map<Long, Long> neededIndexes = new TreeMap<>();
     for (Map.Entry<Long, GroupMeta> group : groups.entrySet()) {
       byte[] key = Keys.state(group.getKey());
-      if (isInGap.test(key) && rows.isBlocked(key)) {
+      if (isInGap.test(key) && !rows.maybeRenew(key)) {
         // A running replica may trim its log up to the checkpoint that it has written.
         GroupState state = running == null ? null : running.states().get(group.getKey());
         long index =

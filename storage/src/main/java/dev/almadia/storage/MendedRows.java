@@ -51,7 +51,21 @@ final class MendedRows implements AutoCloseable {
 
   /** Writes a row of the damaged file again, or the newer one that has replaced it. */
   void keep(byte[] key, byte @Nullable [] value) throws RocksDBException {
-    put(key, isBlocked(key) ? value : files.get(family, key));
+    if (!maybeRenew(key)) {
+      put(key, value);
+    }
+  }
+
+  /**
+   * Writes a key's row again, unless it is blocked. Keys in gaps need that too: RocksDB may read
+   * what the scan could not, from the page cache or after a read error has passed.
+   */
+  boolean maybeRenew(byte[] key) throws RocksDBException {
+    if (isBlocked(key)) {
+      return false;
+    }
+    put(key, files.get(family, key));
+    return true;
   }
 
   /** Deletes the row for null. */

@@ -82,6 +82,10 @@ final class TableFile {
       return Arrays.copyOf(taggedKey.array(), taggedKey.capacity() - TAG_BYTES);
     }
 
+    long sequence() {
+      return Long.reverseBytes(taggedKey.getLong(taggedKey.capacity() - TAG_BYTES)) >>> Byte.SIZE;
+    }
+
     boolean isPut() {
       return taggedKey.get(taggedKey.capacity() - TAG_BYTES) == PUT;
     }
@@ -92,6 +96,8 @@ final class TableFile {
   private final byte[] smallestKey;
   private final byte[] largestKey;
   private final List<Gap> gaps = new ArrayList<>();
+  private long firstSequence;
+  private long lastSequence = Long.MAX_VALUE;
   private int correctedBytes;
   private byte @Nullable [] lastKey;
 
@@ -107,8 +113,15 @@ final class TableFile {
   }
 
   static TableFile of(RocksFiles files, LiveFileMetaData table) {
-    return new TableFile(
-        RocksFiles.pathOf(table), files.familyOf(table), table.smallestKey(), table.largestKey());
+    TableFile file =
+        new TableFile(
+            RocksFiles.pathOf(table),
+            files.familyOf(table),
+            table.smallestKey(),
+            table.largestKey());
+    file.firstSequence = table.smallestSeqno();
+    file.lastSequence = table.largestSeqno();
+    return file;
   }
 
   /** Visits all proven rows, and returns the gaps. A missing file is one gap. */
@@ -218,7 +231,14 @@ final class TableFile {
     for (Row row = rowAt(block, 0, ByteBuffer.allocate(0));
         row != null;
         row = rowAt(block, row.end(), row.taggedKey())) {
-      visit(row, position, visitor);
+      if (row.sequence() >= firstSequence
+          && row.sequence() <= lastSequence
+          && isInRange(row.key())) {
+        visit(row, position, visitor);
+      } else {
+        // The block is intact, but belongs to another file.
+        beginGap(position);
+      }
     }
   }
 
@@ -233,7 +253,7 @@ final class TableFile {
         row = provenRowAt(bytes, at, block.lastKey());
       }
       if (row == null) {
-        gapPosition = gapPosition < 0 ? block.position() + at : gapPosition;
+        beginGap(block.position() + at);
         at++;
       } else {
         visit(row, block.position() + at, visitor);
@@ -251,6 +271,15 @@ final class TableFile {
       lastKey = key;
       visitor.visit(key, row.isPut() ? RoundRecord.bytes(row.value()) : null);
     }
+  }
+
+  private boolean isInRange(byte[] key) {
+    return Arrays.compareUnsigned(key, smallestKey) >= 0
+        && Arrays.compareUnsigned(key, largestKey) <= 0;
+  }
+
+  private void beginGap(long position) {
+    gapPosition = gapPosition < 0 ? position : gapPosition;
   }
 
   private void endGap(byte[] key, long position) {
@@ -273,8 +302,7 @@ final class TableFile {
 
   /** Checks a row's own checksum, which covers its key. Shares and the round's stamp have none. */
   private boolean isIntact(byte[] key, ByteBuffer value) {
-    if (Arrays.compareUnsigned(key, smallestKey) < 0
-        || Arrays.compareUnsigned(key, largestKey) > 0) {
+    if (!isInRange(key)) {
       return false;
     }
     if (RocksFiles.isLog(family)) {
