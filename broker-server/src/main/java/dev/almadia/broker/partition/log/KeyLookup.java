@@ -105,7 +105,7 @@ final class KeyLookup {
       if (!segment.hasKeys() && !partition.segments().isLost(segment)) {
         throw unindexed(segment.getFirstOffset(), segment.getEndOffset());
       }
-      place = partition.segments().placeOf(segment, file -> placeIn(file, key));
+      place = partition.segments().reads.placeOf(segment, file -> placeIn(file, key));
     }
     long offset = KeyTable.offsetOf(place);
     GroupView view = view();

@@ -6,33 +6,22 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
-import dev.almadia.broker.partition.core.segment.KeyTable;
-import dev.almadia.broker.partition.core.segment.SegmentIndex;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
-import dev.almadia.broker.partition.core.segment.SegmentSalvage;
 import dev.almadia.broker.partition.core.segment.SegmentTable;
 import dev.almadia.broker.partition.core.segment.Stamp;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.transport.core.ByteSlice;
-import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.store.StoreException;
-import dev.almadia.storage.SegmentFiles;
 import dev.almadia.v1.DamagedRange;
-import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The segments of one local replica: its list, and reads of the files. A read blocks. It throws
@@ -41,18 +30,9 @@ import org.slf4j.LoggerFactory;
  * object store does not block: its read throws {@link NotLoaded}. Any thread.
  */
 public final class PartitionSegments {
-  private static final Logger LOG = LoggerFactory.getLogger(PartitionSegments.class);
+
   private static final long READ_BYTES_MAX = 4 << 20;
   private static final int REPORTED_RANGES_MAX = 100;
-
-  private record IndexName(long raftGroupId, String name) {}
-
-  private record CachedIndex(SegmentIndex index) implements LocalSegments.Cached {
-    @Override
-    public int memoryBytes() {
-      return index.memoryBytes() + 256;
-    }
-  }
 
   /** What became of a change. */
   public enum Outcome {
@@ -73,6 +53,7 @@ public final class PartitionSegments {
   private volatile SegmentReport progress = SegmentReport.getDefaultInstance();
 
   private final LostObjects lostObjects;
+  final SegmentReads reads;
 
   PartitionSegments(LocalPartitions shared, long raftGroupId, SegmentTable table) {
     this.broker = shared.broker;
@@ -82,6 +63,7 @@ public final class PartitionSegments {
     this.errors = new ReadErrors(broker, raftGroupId);
     this.lostObjects =
         new LostObjects(raftGroupId, () -> local.lostObjects.increment(), table::list);
+    this.reads = new SegmentReads(shared, raftGroupId, table, lostObjects);
   }
 
   /** The applied list. */
@@ -120,76 +102,13 @@ public final class PartitionSegments {
     }
   }
 
-  /** A segment's file, whose blocks are read into a lease. */
-  private record File(
-      SegmentFiles files, SegmentShelf shelf, long raftGroupId, String name, Lease lease)
-      implements SegmentReader.Source {
-    @Override
-    public byte[] read(long position, int length) {
-      return files.read(raftGroupId, name, position, length);
-    }
-
-    @Override
-    public ByteSlice readBlocks(long position, int length) {
-      ByteBuffer blocks = lease.take(length);
-      files.read(raftGroupId, name, position, blocks);
-      lease.onFilled(
-          blocks,
-          () -> shelf.intactBytes(name) == 0 ? null : files.lend(raftGroupId, name),
-          position);
-      return ByteSlice.of(blocks);
-    }
-  }
-
-  /** How a segment is read. An error names the first damage from the offset on. */
-  private record Access(Lease lease, boolean isInOrder, long offset) {}
-
   public <T> T read(Segment segment, Function<SegmentReader, T> step) {
-    return read(segment, new Access(Lease.NONE, false, 0), step);
+    return reads.read(segment, false, step);
   }
 
   /** As {@link #read}, for a reader that will go on where this step ends. */
   public <T> T readInOrder(Segment segment, Function<SegmentReader, T> step) {
-    return read(segment, new Access(Lease.NONE, true, 0), step);
-  }
-
-  private SegmentReader readerOf(Segment segment, SegmentReader.Source file) {
-    IndexName name = new IndexName(raftGroupId, segment.getName());
-    CachedIndex cached = (CachedIndex) local.cache.getIfPresent(name);
-    if (cached == null) {
-      cached = new CachedIndex(SegmentIndex.read(segment, file));
-      local.cache.put(name, cached);
-    }
-    return new SegmentReader(segment, cached.index(), file);
-  }
-
-  private <T> T readObject(Segment segment, Access access, Function<SegmentReader, T> step) {
-    ObjectSource source = new ObjectSource(local, raftGroupId, segment, access.lease);
-    try {
-      T result = step.apply(readerOf(segment, source));
-      if (access.isInOrder) {
-        SegmentList list = list();
-        source.readAhead(
-            list.segments().subList(list.numberOf(segment.getEndOffset()), list.segments().size()));
-      }
-      return result;
-    } catch (StoreException e) {
-      if (e.reason() == StoreException.Reason.NEWER_VERSION) {
-        throw e;
-      }
-      if (!list().contains(segment) || !list().current(segment).equals(segment)) {
-        throw new StoreException(
-            StoreException.Reason.NOT_FOUND, "segment " + segment.getName() + " was replaced", e);
-      }
-      String key = source.object().key();
-      String problem =
-          String.valueOf(e.getMessage()).contains(key)
-              ? String.valueOf(e.getMessage())
-              : "the object " + key + " is damaged: " + e.getMessage();
-      local.ranges.fail(source.object(), e);
-      lostObjects.add(segment, problem);
-      throw corrupt(segment, access, "cannot be read from the object store: " + problem);
-    }
+    return reads.read(segment, true, step);
   }
 
   public LostObjects lostObjects() {
@@ -201,125 +120,12 @@ public final class PartitionSegments {
     return !table.garbage(List.of(name)).isEmpty();
   }
 
-  private <T> T read(Segment segment, Access access, Function<SegmentReader, T> step) {
-    Segment listed = list().current(segment);
-    if (listed.getUploaded() && !shelf().has(listed.getName())) {
-      return readObject(listed, access, step);
-    }
-    try {
-      return step.apply(readerOf(segment, fileOf(segment, access.lease)));
-    } catch (StoreException e) {
-      if (e.reason() == StoreException.Reason.EXHAUSTED
-          || e.reason() == StoreException.Reason.NEWER_VERSION) {
-        throw e;
-      }
-      if (!list().contains(segment)) {
-        throw new StoreException(
-            StoreException.Reason.NOT_FOUND, "segment " + segment.getName() + " was replaced", e);
-      }
-      markDamaged(segment.getName(), String.valueOf(e.getMessage()));
-      if (list().current(segment).getUploaded()) {
-        return readObject(list().current(segment), access, step);
-      }
-      shelf().want(segment);
-      throw shelf().isLost(segment)
-          ? corrupt(
-              segment,
-              access,
-              "are in a segment that no replica has intact (" + shelf().causeOf(segment) + ")")
-          : pending(
-              segment.getFirstOffset(),
-              segment.getEndOffset(),
-              "are still being copied to broker " + broker.brokerId());
-    }
-  }
-
   public void markDamaged(String name, String why) {
-    if (!broker.isStopping() && shelf().markDamaged(name, why)) {
-      local.damaged.increment();
-      LOG.error(
-          "segment {} of Raft group {} is damaged, and is copied again: {}",
-          name,
-          raftGroupId,
-          why);
-    }
+    reads.markDamaged(name, why);
   }
 
   BrokerException pending(long fromOffset, long toOffset, String what) {
     return errors.pending(fromOffset, toOffset, what);
-  }
-
-  private BrokerException corrupt(Segment segment, Access access, String what) {
-    LostRange range =
-        shelf().unreadable(segment).stream()
-            .filter(one -> one.getToOffset() > access.offset)
-            .findFirst()
-            .orElse(LostRanges.of(segment.getFirstOffset(), segment.getEndOffset(), 0));
-    return errors.corrupt(range.getFromOffset(), range.getToOffset(), what);
-  }
-
-  private File fileOf(Segment segment, Lease lease) {
-    return new File(local.files(), shelf(), raftGroupId, segment.getName(), lease);
-  }
-
-  /**
-   * Reads a damaged segment's stand-in if that can answer, and else the segment itself. Jobs never
-   * do this, because they would drop what the stand-in lacks.
-   *
-   * @param certain keeps that of a result which the unreadable offsets cannot change
-   */
-  private <T> T readAround(
-      Segment segment,
-      Access access,
-      Function<SegmentReader, T> step,
-      BiFunction<T, List<LostRange>, Optional<T>> certain) {
-    SegmentSalvage.Result standIn = shelf().standIn(segment);
-    Optional<T> found = Optional.empty();
-    if (standIn != null) {
-      Segment file = standIn.segment().toBuilder().setEndOffset(segment.getEndOffset()).build();
-      try {
-        found =
-            certain.apply(
-                step.apply(readerOf(file, fileOf(file, Lease.NONE))),
-                LostRanges.within(standIn.unreadable(), access.offset, segment.getEndOffset()));
-      } catch (StoreException e) {
-        LOG.debug("the stand-in of segment {} is made again", segment.getName(), e);
-        shelf().dropStandIn(segment);
-      }
-    }
-    return found.orElseGet(() -> read(segment, access, step));
-  }
-
-  /** As {@link SegmentReader#read}. The batches end before any damage. */
-  private List<SegmentReader.Batch> batches(
-      Segment segment, long offset, long bytesMax, Lease lease) {
-    return readAround(
-        segment,
-        new Access(lease, lease != Lease.NONE, offset),
-        reader -> reader.readIntact(offset, bytesMax, why -> markDamaged(segment.getName(), why)),
-        (all, unreadable) ->
-            unreadable.isEmpty()
-                ? Optional.of(all)
-                : Optional.of(
-                        all.stream()
-                            .filter(
-                                batch -> batch.nextOffset() <= unreadable.get(0).getFromOffset())
-                            .toList())
-                    .filter(before -> !before.isEmpty()));
-  }
-
-  /** Looks a key's place up. */
-  long placeOf(Segment segment, Function<SegmentReader, Long> lookUp) {
-    return readAround(
-        segment,
-        new Access(Lease.NONE, false, 0),
-        lookUp,
-        (place, unreadable) ->
-            Optional.of(place)
-                .filter(
-                    any ->
-                        unreadable.stream()
-                            .allMatch(range -> range.getToOffset() <= KeyTable.offsetOf(place))));
   }
 
   /** Gives a scan the batches of its list, up to an offset. */
@@ -332,7 +138,7 @@ public final class PartitionSegments {
               shelf().isOnlyUploaded(segment) ? local.ranges.windowBytes() : Long.MAX_VALUE);
       List<SegmentReader.Batch> batches;
       try {
-        batches = batches(segment, scan.nextOffset(), bytesMax, scan.lease());
+        batches = reads.batches(segment, scan.nextOffset(), bytesMax, scan.lease());
       } catch (BrokerException e) {
         if (scan.scannedBytes() == 0 && scan.losses().isEmpty()) {
           throw e;
@@ -389,12 +195,7 @@ public final class PartitionSegments {
     for (Segment segment : list.segments()) {
       long offset =
           segment.getHighestTimestampMs() >= timeMs && segment.getEndOffset() > fromOffset
-              ? readAround(
-                  segment,
-                  new Access(Lease.NONE, false, fromOffset),
-                  reader -> reader.offsetOfTime(timeMs, fromOffset),
-                  (found, unreadable) ->
-                      Optional.of(LostRanges.offsetOfTime(unreadable, timeMs, found)))
+              ? reads.offsetOfTime(segment, timeMs, fromOffset)
               : -1;
       offset = LostRanges.offsetOfTime(LostRanges.from(segment, fromOffset), timeMs, offset);
       if (offset >= 0) {
@@ -479,7 +280,7 @@ public final class PartitionSegments {
   private StoredBatches.@Nullable Stored batchFrom(SegmentList list, long offset) {
     for (Segment segment : list.segments().subList(list.numberOf(offset), list.segments().size())) {
       List<SegmentReader.Batch> batches =
-          segment.getRecords() == 0 ? List.of() : batches(segment, offset, 1, Lease.NONE);
+          segment.getRecords() == 0 ? List.of() : reads.batches(segment, offset, 1, Lease.NONE);
       if (!batches.isEmpty()) {
         return StoredBatches.read(batches.get(0).bytes());
       }

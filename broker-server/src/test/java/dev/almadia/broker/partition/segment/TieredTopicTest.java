@@ -19,6 +19,7 @@ import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetClusterHealthRequest;
+import dev.almadia.v1.GiveUpBatchesRequest;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.QueueServiceGrpc;
@@ -159,7 +160,7 @@ class TieredTopicTest {
   }
 
   @Test
-  void aDeletedObjectIsCorruptionWithAFinding() throws Exception {
+  void aDeletedObjectIsCorruptionWithAFindingUntilItIsGivenUp() throws Exception {
     startWithOneUploadedRecord();
     // A running broker may have the object in its cache.
     cluster.stop(1);
@@ -175,6 +176,19 @@ class TieredTopicTest {
                     .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
                     .toString()
                     .contains("OBJECT_LOST"));
+
+    var service = ClusterServiceGrpc.newBlockingStub(cluster.channel(1)).withDeadlineAfter(HANG);
+    var request = GiveUpBatchesRequest.newBuilder().setTopic(TOPIC).setValidateOnly(true);
+    String confirm =
+        await()
+            .ignoreExceptions()
+            .until(() -> service.giveUpBatches(request.build()).getConfirm(), text -> true);
+    assertThat(
+            service
+                .giveUpBatches(request.setValidateOnly(false).setConfirm(confirm).build())
+                .getRecords())
+        .isEqualTo(1);
+    assertThat(refusalOf(this::read).metadata()).containsEntry("lost_records", "1");
   }
 
   private List<Path> objects(String suffix) throws IOException {
