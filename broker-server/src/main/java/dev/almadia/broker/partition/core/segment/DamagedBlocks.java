@@ -77,7 +77,10 @@ final class DamagedBlocks {
             start,
             body + length,
             new SegmentReader.Batch(
-                new ByteSlice(in.array(), body, length), nextOffset, in.getLong(), flags != 0))
+                new ByteSlice(in.array(), in.arrayOffset() + body, length),
+                nextOffset,
+                in.getLong(),
+                flags != 0))
         : null;
   }
 
