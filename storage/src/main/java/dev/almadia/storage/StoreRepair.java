@@ -368,7 +368,7 @@ public final class StoreRepair implements AutoCloseable {
       Files.createFile(lastFile.path());
       SafeFiles.syncDirectory(lastFile.folder());
       writer.flush(rounds.lastRound() + (journalDamage == null ? 0 : SKIPPED_ROUNDS));
-      if (stateDamage != null) {}
+
       files.close();
       copies.install(kept, journal);
       return kept;

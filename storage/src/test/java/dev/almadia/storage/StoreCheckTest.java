@@ -141,8 +141,10 @@ class StoreCheckTest {
   }
 
   @Test
-  void aDamagedCurrentFileIsWrittenAnew() {
+  void aDamagedOrMissingCurrentFileIsWrittenAnew() throws IOException {
     Image.flip(image.store().resolve("CURRENT"), 3);
+    assertComplete(false);
+    Files.delete(image.store().resolve("CURRENT"));
     assertComplete(false);
   }
 

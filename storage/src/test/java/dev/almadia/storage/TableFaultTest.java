@@ -172,14 +172,12 @@ class TableFaultTest {
       Files.delete(table);
     }
     assertCorrupt(() -> RocksLogStore.open(noTable.root(), StoreOptions.small()), "does not open");
-    Image noCurrent = image.copy("no-current");
-    Files.delete(noCurrent.store().resolve("CURRENT"));
+    Image noManifest = image.copy("no-manifest");
+    for (Path manifest : Manifest.numbered(noManifest.store(), Manifest.PREFIX, "").values()) {
+      Files.delete(manifest);
+    }
     assertCorrupt(
-        () -> RocksLogStore.open(noCurrent.root(), StoreOptions.small()), "does not open");
-    Image emptyCurrent = image.copy("empty-current");
-    Image.cut(emptyCurrent.store().resolve("CURRENT"), 0);
-    assertCorrupt(
-        () -> RocksLogStore.open(emptyCurrent.root(), StoreOptions.small()), "does not open");
+        () -> RocksLogStore.open(noManifest.root(), StoreOptions.small()), "does not open");
     Image noMark = image.copy("no-mark");
     Files.delete(noMark.root().resolve("synced.mark"));
     assertCorrupt(() -> RocksLogStore.open(noMark.root(), StoreOptions.small()), "synced.mark");
