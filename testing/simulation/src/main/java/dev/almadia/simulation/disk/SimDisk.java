@@ -590,6 +590,11 @@ public final class SimDisk {
     damagedRows++;
   }
 
+  /** Makes the checkpoint of a group unreadable, so that its replica never starts again. */
+  public void damageState(long groupId) {
+    group(groupId).harmState();
+  }
+
   /** How often a row was damaged, over the whole life of the disk. */
   public long damagedRows() {
     return damagedRows;

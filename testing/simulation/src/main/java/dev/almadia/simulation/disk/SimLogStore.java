@@ -104,6 +104,9 @@ public final class SimLogStore implements LogStore {
   }
 
   private static void readEnds(StoredGroup group) {
+    if (group.isStateBad()) {
+      throw Flaw.WRONG_BYTES.failure("group " + group.groupId() + ", checkpoint");
+    }
     if (group.holds(group.lastIndex())) {
       readEntry(group, group.lastIndex());
       readHeader(group, group.firstIndex());
@@ -115,7 +118,9 @@ public final class SimLogStore implements LogStore {
       reads.run();
     } catch (StoreException e) {
       damages.put(group.groupId(), String.valueOf(e.getMessage()));
-      met.addAll(damageIn(group, e.index(), e.index()));
+      if (e.index() > 0) {
+        met.addAll(damageIn(group, e.index(), e.index()));
+      }
     }
   }
 
@@ -256,7 +261,7 @@ public final class SimLogStore implements LogStore {
 
   @Override
   public Optional<Checkpoint> checkpoint(long groupId) {
-    return present(groupId).map(StoredGroup::checkpoint);
+    return present(groupId).filter(group -> !group.isStateBad()).map(StoredGroup::checkpoint);
   }
 
   private Optional<StoredGroup> present(long groupId) {

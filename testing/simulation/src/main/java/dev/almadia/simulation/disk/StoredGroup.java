@@ -42,6 +42,7 @@ public final class StoredGroup {
   private @Nullable Checkpoint checkpoint;
   private long syncedIndex;
   private boolean destroyed;
+  private boolean isStateBad;
 
   /** The life that was destroyed before this one began, until a power loss cannot undo that. */
   private @Nullable StoredGroup former;
@@ -65,6 +66,7 @@ public final class StoredGroup {
     copy.checkpoint = checkpoint;
     copy.syncedIndex = syncedIndex;
     copy.destroyed = destroyed;
+    copy.isStateBad = isStateBad;
     return copy;
   }
 
@@ -216,6 +218,15 @@ public final class StoredGroup {
   void harm(long index, boolean header, Flaw flaw) {
     (header ? badHeaders : badEntries)
         .merge(entry(index).id(), flaw, (old, added) -> old == Flaw.PASSING_ERROR ? added : old);
+  }
+
+  /** Whether its checkpoint is unreadable, which no copy of an entry repairs. */
+  public boolean isStateBad() {
+    return isStateBad && !destroyed;
+  }
+
+  void harmState() {
+    isStateBad = true;
   }
 
   void endPassingErrors() {

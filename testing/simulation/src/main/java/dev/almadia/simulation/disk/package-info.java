@@ -29,7 +29,7 @@
  *
  * <p>Not modelled: loss of the last synced rounds, which the real store cannot detect (see its
  * README); corruption hidden by the page cache; blocks with rows of several Raft groups; background
- * compactions that hit corruption and stop writes; damage in the rows of votes and checkpoints.
+ * compactions that hit corruption and stop writes; damage in the rows of votes.
  *
  * <p>Tests compare the two stores. Both run the same random rounds, restarts, kills and power
  * losses against a simple model, and both reject the same contract violations. Real processes,

@@ -2,8 +2,7 @@
 package dev.almadia.simulation.fault;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.server.RunningBroker;
-import dev.almadia.raft.store.StoreException;
+import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.simulation.cluster.DamagedStart;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
@@ -309,16 +308,18 @@ public final class ActiveFault {
     }
   }
 
-  /** Makes a read of the broker's replica of the metadata find damage. */
+  /**
+   * Kills the broker and damages its replica of the metadata beyond repair. It spares a broker
+   * whose replica was rebuilt before, because brokers limit their rebuilds.
+   */
   public void damageMetadata(int broker) {
-    RunningBroker running = injector.broker(broker).running();
-    if (!ended && running != null && injector.operator().canLoseDisk(broker)) {
+    SimBroker machine = injector.broker(broker);
+    boolean isFirstLife =
+        machine.diskReplica(MetadataImage.METADATA_GROUP) == ReplicaId.of(broker, 0);
+    if (!ended && machine.isUp() && isFirstLife && injector.operator().canLoseDisk(broker)) {
       cluster().world().trace().add(broker, "finds its metadata damaged");
-      running
-          .raft()
-          .report(
-              MetadataImage.METADATA_GROUP,
-              new StoreException(StoreException.Reason.CORRUPT, "an entry's checksum is wrong"));
+      machine.kill(false);
+      machine.disk().damageState(MetadataImage.METADATA_GROUP);
     }
   }
 

@@ -123,6 +123,7 @@ final class QuorumGuard {
         && !disk.isPutBack()
         && !disk.isLogDamaged()
         && !stored.hardState().isForgotten()
+        && !stored.isStateBad()
         && !stored.isDestroyed()
         && stored.selfId() == replicaId;
   }
