@@ -32,7 +32,7 @@ final class DamageScripts {
   private static final long RECOVER_PAUSE_MILLIS = 4_000;
 
   /** Longer than a broker waits before it gets its leaderships back. */
-  private static final long REST_MILLIS = 75_000;
+  private static final long REST_MILLIS = 80_000;
 
   /** The leadership may try each of three replicas, and return to the preferred one. */
   private static final int TERMS_MAX = 4;
@@ -93,6 +93,7 @@ final class DamageScripts {
         partition.brokers().size() == 3 && random.chance(0.5)
             ? leaveBehind(partition)
             : partition.brokers();
+    emptyCaches(partition);
     damageAllButOne(partition, up);
     restartSome(up);
     checkRead(partition, 0, Long.MAX_VALUE, List.of());
@@ -114,6 +115,7 @@ final class DamageScripts {
 
   /** Without repairs by entry, and without a replica that may be rebuilt, the damage stays. */
   private void lastingDamage(KnownPartition partition) {
+    emptyCaches(partition);
     int preferred = partition.brokers().get(0);
     if (partition.brokers().size() == 2) {
       partition.damage(preferred, partition.pieces(preferred).get(0));
@@ -142,10 +144,11 @@ final class DamageScripts {
     List<Piece> pieces = partition.pieces(up.get(0));
     Piece lost = pieces.get(0);
     // The replica that is away may hold the same records in another place.
-    if (up.size() < all.size() && lost.segment() != null) {
+    if (lost.segment() != null) {
       all.forEach(id -> cluster.broker(id).bringUp());
       partition.rest();
     }
+    emptyCaches(partition);
     copies.expectLoss(partition.groupId());
     all.forEach(id -> partition.damage(id, lost));
     up.stream().skip(1).forEach(id -> partition.damage(id, pieces.get(1)));
@@ -233,6 +236,7 @@ final class DamageScripts {
   private void recoverDamaged(KnownPartition partition) {
     List<Integer> gone = new ArrayList<>(partition.brokers());
     int survivor = gone.remove(random.below(gone.size()));
+    emptyCaches(partition);
     Piece lost = partition.pieces(survivor).get(0);
     cluster.world().invariants().end();
     copies.expectLoss(partition.groupId());
@@ -286,6 +290,15 @@ final class DamageScripts {
     partition.write(BATCHES);
     partition.rest();
     return up;
+  }
+
+  /** Otherwise a broker would repair an entry from its own memory. */
+  private void emptyCaches(KnownPartition partition) {
+    for (int id : partition.brokers()) {
+      cluster.broker(id).kill(false);
+      cluster.broker(id).start();
+    }
+    partition.rest();
   }
 
   private void restartSome(List<Integer> brokers) {
