@@ -114,8 +114,9 @@ final class UnsafeRecovery {
     unasked.checkNamed().require();
     CallContext call = CallContext.current().ofSession().in(Context.ROOT);
     int bytesMax = GrpcServers.SEND_BYTES_MAX;
-    return reports
-        .askWithLastEntries(unasked.survivors())
+    // The timer leaves the gRPC context of a forwarded call: these questions are this broker's own.
+    return Async.startOn(
+            Async.timer(context), () -> reports.askWithLastEntries(unasked.survivors()))
         .thenApply(
             found ->
                 RecoveryPlan.of(new LostDisks(image, named, linked, withSlowOnes(found))).value())

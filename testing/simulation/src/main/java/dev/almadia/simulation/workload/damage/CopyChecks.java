@@ -87,6 +87,9 @@ final class CopyChecks {
       SimDisk disk = cluster.broker(id).disk();
       RunningBroker running = cluster.broker(id).running();
       for (StoredGroup log : disk.groups()) {
+        if (cluster.keepsRemains(id, log)) {
+          continue;
+        }
         long groupId = log.groupId();
         String where = "broker " + id + ", group " + groupId;
         if (!log.badIndexes().isEmpty()) {
