@@ -52,6 +52,7 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <zstd.version>1.5.7-25</zstd.version>
     <!-- This fork is maintained; org.lz4 is not, and has known holes. -->
+    <hash4j.version>0.25.0</hash4j.version>
     <lz4.version>1.13.0</lz4.version>
     <!-- The Kafka port serves every stable version that this release knows, and uses classes that are not its public API. -->
     <kafka.version>4.4.0</kafka.version>
@@ -178,6 +179,11 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.dynatrace.hash4j</groupId>
+        <artifactId>hash4j</artifactId>
+        <version>${hash4j.version}</version>
       </dependency>
       <dependency>
         <groupId>org.rocksdb</groupId>

@@ -2,6 +2,7 @@
 package dev.almadia.storage;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
@@ -46,16 +47,14 @@ final class DeviceBytes {
       windowAt = position - position % Journal.PAGE_BYTES;
       window =
           new byte[(int) (Math.min(size, position + Math.max(bytes, WINDOW_BYTES)) - windowAt)];
-      if (!maybeFill(path, windowAt, ByteBuffer.wrap(window))) {
-        for (int at = 0; at < window.length; at += Journal.PAGE_BYTES) {
-          ByteBuffer page =
-              ByteBuffer.wrap(window, at, Math.min(Journal.PAGE_BYTES, window.length - at));
-          if (unreadPages.contains(windowAt + at) || !maybeFill(path, windowAt + at, page)) {
-            unreadPages.add(windowAt + at);
-          }
-        }
+      try {
+        FileContent.of(this::fill, ByteBuffer.wrap(window)).unreadable().stream()
+            .forEach(page -> unreadPages.add(windowAt + (long) page * Journal.PAGE_BYTES));
+      } catch (UncheckedIOException e) {
+        throw e.getCause();
       }
     }
+
     int from = (int) (position - windowAt);
     return Arrays.copyOfRange(window, from, from + bytes);
   }
@@ -63,20 +62,21 @@ final class DeviceBytes {
   /** Whether the device delivers the page with this byte now. */
   static boolean isReadable(Path path, long position) {
     try {
-      return maybeFill(path, position, ByteBuffer.allocate(1));
-    } catch (FileSystemException e) {
+      return DirectReads.fill(path, position, ByteBuffer.allocate(1));
+    } catch (IOException e) {
       return false;
     }
   }
 
-  private static boolean maybeFill(Path path, long position, ByteBuffer into)
-      throws FileSystemException {
+  private int fill(ByteBuffer into, long at) throws IOException {
+    int bytes = into.remaining();
     try {
-      return DirectReads.fill(path, position, into);
+      boolean isWhole = DirectReads.fill(path, windowAt + at, into);
+      into.position(into.limit());
+      return isWhole ? bytes : -1;
     } catch (FileSystemException e) {
-      throw e;
-    } catch (IOException e) {
-      return false;
+      // It must not pass for an unreadable page.
+      throw new UncheckedIOException(e);
     }
   }
 }

@@ -6,13 +6,11 @@ import dev.almadia.raft.store.StoreException.Reason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
@@ -26,7 +24,6 @@ import org.rocksdb.SstFileReader;
  * deletions and sequence numbers, so this parses the blocks that follow the rows, in format 5.
  */
 final class TableBounds {
-  private static final int FOOTER_BYTES = 53;
   private static final int PUT = 1;
 
   private TableBounds() {}
@@ -35,11 +32,9 @@ final class TableBounds {
   static Manifest.@Nullable Table read(Path file, long number) throws IOException {
     RocksLibrary.load();
     try (Options options = new Options();
-        SstFileReader reader = new SstFileReader(options);
-        FileChannel channel = FileChannel.open(file)) {
-      // This checks the checksums of the blocks that are parsed here.
+        SstFileReader reader = new SstFileReader(options)) {
       reader.open(file.toString());
-      return parse(channel, number);
+      return parse(new DeviceBytes(file), number);
     } catch (RocksDBException e) {
       StoreException error = Recovery.doesNotOpen(file, e);
       if (error.reason() != Reason.CORRUPT) {
@@ -51,16 +46,21 @@ final class TableBounds {
     }
   }
 
-  private static Manifest.Table parse(FileChannel channel, long number) throws IOException {
-    ByteBuffer footer = bytesAt(channel, channel.size() - FOOTER_BYTES, FOOTER_BYTES).position(1);
-    Map<String, ByteBuffer> blocks = byName(block(channel, footer));
-    ByteBuffer index = block(channel, footer);
-    Map<String, ByteBuffer> properties = byName(block(channel, valueOf(blocks, "properties")));
+  private static Manifest.Table parse(DeviceBytes file, long number) throws IOException {
+    TableBlocks table = new TableBlocks(file);
+    Map<String, ByteBuffer> blocks = byName(table.list());
+    Map<String, ByteBuffer> properties = byName(table.rowsAt(valueOf(blocks, "properties")));
+    boolean hasUserKeys = Varints.get(valueOf(properties, "index.key.is.user.key")) != 0;
     TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
-    addKeys(index, Varints.get(valueOf(properties, "index.key.is.user.key")) != 0, keys);
+    for (TableBlocks.Block block : table.index()) {
+      byte[] last = RoundRecord.bytes(block.lastKey());
+      keys.add(hasUserKeys ? last : userKey(last));
+      keys.add(userKey(RoundRecord.bytes(block.firstKey())));
+    }
+
     if (blocks.containsKey("rocksdb.range_del")) {
       forEach(
-          block(channel, valueOf(blocks, "range_del")),
+          table.rowsAt(valueOf(blocks, "range_del")),
           (from, to) -> keys.addAll(List.of(userKey(from), to)));
     }
     long sequence = Varints.get(valueOf(properties, "key.largest.seqno"));
@@ -69,26 +69,11 @@ final class TableBounds {
         (int) Varints.get(valueOf(properties, "column.family.id")),
         0,
         number,
-        channel.size(),
+        file.size(),
         internalKey(keys.first(), ((sequence + 1) << Byte.SIZE) | PUT),
         internalKey(keys.last(), 0),
         0,
         sequence);
-  }
-
-  /** The index has the last key, the place and the first key of each block. */
-  private static void addKeys(ByteBuffer index, boolean hasUserKeys, Set<byte[]> keys) {
-    byte[] last = new byte[0];
-    while (index.hasRemaining()) {
-      int shared = (int) Varints.get(index);
-      last = joined(last, shared, Varints.getBytes(index));
-      keys.add(hasUserKeys ? last : userKey(last));
-      // After a shared prefix the place is one number, and otherwise two.
-      for (int left = shared == 0 ? 2 : 1; left > 0; left--) {
-        long unused = Varints.get(index);
-      }
-      keys.add(userKey(Varints.getBytes(index)));
-    }
   }
 
   private static void forEach(ByteBuffer block, BiConsumer<byte[], byte[]> reader) {
@@ -118,23 +103,6 @@ final class TableBounds {
 
   private static ByteBuffer valueOf(Map<String, ByteBuffer> rows, String name) {
     return rows.getOrDefault("rocksdb." + name, ByteBuffer.allocate(0));
-  }
-
-  /** The rows of the block whose position and size come next, without its list of restarts. */
-  private static ByteBuffer block(FileChannel channel, ByteBuffer place) throws IOException {
-    ByteBuffer block = bytesAt(channel, Varints.get(place), (int) Varints.get(place));
-    int end = block.limit() - Integer.BYTES;
-    // The highest bits of the count are flags.
-    return block.limit(end - Integer.BYTES * (block.getInt(end) & 0x0FFF_FFFF));
-  }
-
-  private static ByteBuffer bytesAt(FileChannel channel, long position, int count)
-      throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(count).order(ByteOrder.LITTLE_ENDIAN);
-    if (!KeptFiles.fill(channel, position, bytes)) {
-      throw new IllegalArgumentException("the file ends early");
-    }
-    return bytes.flip();
   }
 
   static byte[] userKey(byte[] internalKey) {

@@ -2,6 +2,7 @@
 package dev.almadia.storage;
 
 import dev.almadia.raft.core.NewerVersionException;
+import dev.almadia.storage.TableBlocks.Block;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -15,28 +16,15 @@ import org.rocksdb.LiveFileMetaData;
  * Reads the rows of a damaged table file without RocksDB, which gives up at the first wrong byte. A
  * row counts if its block's checksum is right, or its own. Without the footer or the index, the
  * blocks are followed from the start. Range deletes are not read. One thread only, and one scan.
- *
- * <pre>
- * file    data blocks | index block | other blocks | footer 53        RocksDB's format version 5
- * block   rows | positions of the rows with whole keys 4 each | their number 4 | trailer 5
- * row     shared key bytes | other key bytes | value bytes | rest of the key | value
- * key     the store's key | kind 1 | sequence number 7
- * index   for each block: 0 | key bytes | last key | position | bytes | key bytes | first key
- * footer  kind of checksum 1 | position and bytes of the list of other blocks, then of the index
- * </pre>
- *
- * <p>Numbers without a size are varints.
+ * {@link TableBlocks} has the layout.
  */
 final class TableFile {
-  private static final int FOOTER_BYTES = 53;
+
   private static final int TAG_BYTES = 8;
   private static final int KEY_BYTES_MAX = Keys.ENTRY_KEY_BYTES + TAG_BYTES;
   private static final int ROW_START_BYTES_MAX = 16;
   private static final int ROWS_PER_WHOLE_KEY = 16;
   private static final byte PUT = 1;
-
-  /** Bounds the memory for bytes whose size no checksum has proven. */
-  private static final int UNPROVEN_BYTES_MAX = 64 << 20;
 
   /** The search for a flipped bit takes seconds in so many bytes of a file. */
   private static final int CORRECTED_BYTES_MAX = 32 << 10;
@@ -74,12 +62,10 @@ final class TableFile {
     }
   }
 
-  private record Block(long position, int bytes, ByteBuffer firstKey, ByteBuffer lastKey) {}
-
   /** A row in a block. Its key has the tag. */
   private record Row(ByteBuffer taggedKey, ByteBuffer value, int end) {
     byte[] key() {
-      return Arrays.copyOf(taggedKey.array(), taggedKey.capacity() - TAG_BYTES);
+      return RoundRecord.bytes(taggedKey.slice(0, taggedKey.capacity() - TAG_BYTES));
     }
 
     long sequence() {
@@ -159,41 +145,16 @@ final class TableFile {
 
   /** The data blocks; empty if the footer or the index is damaged. */
   private List<Block> readIndex() throws IOException {
-    List<Block> blocks = new ArrayList<>();
-    if (file.size() < FOOTER_BYTES) {
-      return blocks;
+    try {
+      return new TableBlocks(file).index();
+    } catch (IllegalArgumentException e) {
+      return List.of();
     }
-    ByteBuffer footer =
-        ByteBuffer.wrap(file.read(file.size() - FOOTER_BYTES, FOOTER_BYTES)).position(1);
-    long unused = varint(footer) + varint(footer);
-    long position = varint(footer);
-    long bytes = varint(footer) + BlockChecksum.TRAILER_BYTES;
-    if (position <= 0 || bytes > Math.min(UNPROVEN_BYTES_MAX, file.size() - position)) {
-      return blocks;
-    }
-    byte[] block = file.read(position, (int) bytes);
-    ByteBuffer index = ByteBuffer.wrap(block);
-    if (BlockChecksum.isRight(block)) {
-      while (index.getInt(index.position()) != 0) {
-        ByteBuffer last = sized(index.position(index.position() + 1));
-        blocks.add(
-            new Block(
-                varint(index),
-                (int) varint(index) + BlockChecksum.TRAILER_BYTES,
-                sized(index),
-                last));
-      }
-    }
-    return blocks;
-  }
-
-  private static ByteBuffer sized(ByteBuffer from) {
-    return ByteBuffer.wrap(Varints.getBytes(from));
   }
 
   private <E extends Exception> void walk(Visitor<E> visitor) throws E, IOException {
     for (long position = 0; !Arrays.equals(lastKey, largestKey); ) {
-      int bytesMax = (int) Math.min(UNPROVEN_BYTES_MAX, file.size() - position);
+      int bytesMax = (int) Math.min(TableBlocks.UNPROVEN_BYTES_MAX, file.size() - position);
       byte[] block = file.read(position, blockBytesAt(position, bytesMax));
       if (!BlockChecksum.isRight(block)) {
         search(
@@ -213,7 +174,7 @@ final class TableFile {
    */
   private int blockBytesAt(long position, int bytesMax) throws IOException {
     long bytes = 0;
-    for (int rows = 0; bytes < bytesMax; rows++) {
+    for (long rows = 0; bytes < bytesMax; rows++) {
       ByteBuffer start = ByteBuffer.wrap(file.read(position + bytes, ROW_START_BYTES_MAX));
       if (start.getInt(0) == 0) {
         long wholeKeys = (rows + ROWS_PER_WHOLE_KEY - 1) / ROWS_PER_WHOLE_KEY;
@@ -341,7 +302,8 @@ final class TableFile {
         || otherBytes + valueBytes > from.remaining()) {
       return null;
     }
-    byte[] key = Arrays.copyOf(previousKey.array(), (int) keyBytes);
+    byte[] key = new byte[(int) keyBytes];
+    previousKey.get(0, key, 0, (int) sharedBytes);
     from.get(key, (int) sharedBytes, (int) otherBytes);
     return new Row(
         ByteBuffer.wrap(key),
@@ -349,7 +311,10 @@ final class TableFile {
         from.position() + (int) valueBytes);
   }
 
-  /** Reads at most six bytes, so that damage gives no negative number or sum. */
+  /**
+   * Unlike {@link Varints#get} it never throws, because a search tries millions of wrong positions.
+   * Six bytes give no negative sum.
+   */
   private static long varint(ByteBuffer from) {
     long value = 0;
     for (int shift = 0; shift < 42 && from.hasRemaining(); shift += 7) {
