@@ -11,8 +11,11 @@ import dev.almadia.cli.testing.FakeMembership;
 import dev.almadia.v1.Blocker;
 import dev.almadia.v1.BrokerState;
 import dev.almadia.v1.ChangeReplicationFactorRequest;
+import dev.almadia.v1.DamagedRange;
 import dev.almadia.v1.DecommissionBrokerRequest;
 import dev.almadia.v1.DrainBrokerRequest;
+import dev.almadia.v1.GiveUpBatchesRequest;
+import dev.almadia.v1.GiveUpBatchesResponse;
 import dev.almadia.v1.MoveReplicasRequest;
 import dev.almadia.v1.Operation;
 import dev.almadia.v1.OperationResponse;
@@ -447,6 +450,31 @@ class MembershipCommandTest {
     assertThat(membership.orders)
         .extracting(order -> ((ChangeReplicationFactorRequest) order).getReplicationFactor())
         .containsExactly(5, 1);
+  }
+
+  @Test
+  void batchesAreGivenUpOnlyWithConsent() {
+    assertThat(run("partitions give-up orders 1 --yes").succeeds().err())
+        .contains("nothing to give up");
+    membership.losses =
+        GiveUpBatchesResponse.newBuilder()
+            .setConfirm("c7")
+            .setRecords(3)
+            .addNotes("jobs may repeat")
+            .addRanges(DamagedRange.newBuilder().setFromOffset(4).setToOffset(7))
+            .build();
+
+    Cli.Run dry = run("partitions give-up orders 1 --dry-run --yes").succeeds();
+    assertThat(dry.out()).contains("4 to 6");
+    assertThat(dry.err()).contains("jobs may repeat", "give-up orders 1 --confirm c7");
+    assertThat(run("partitions give-up orders 1").err()).contains("needs --yes");
+    assertThat(membership.orders).isEmpty();
+
+    run("partitions give-up orders/1 --yes").succeeds();
+    run("partitions give-up orders -p 1 --confirm older").succeeds();
+    var order = GiveUpBatchesRequest.newBuilder().setTopic("orders").setPartition(1);
+    assertThat(membership.orders)
+        .containsExactly(order.setConfirm("c7").build(), order.setConfirm("older").build());
   }
 
   @Test

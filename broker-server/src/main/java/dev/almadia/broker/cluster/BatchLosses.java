@@ -5,7 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
@@ -29,6 +29,7 @@ import dev.almadia.internal.v1.ReplaceEntriesResponse;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.v1.GiveUpBatchesRequest;
 import dev.almadia.v1.GiveUpBatchesResponse;
+import dev.almadia.v1.TopicPartition;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -88,7 +89,7 @@ public final class BatchLosses {
   private final class Run {
     private final GiveUpBatchesRequest request;
     private final Deadline deadline;
-    private final PartitionOfTopic partition;
+    private final TopicPartition partition;
     private final long raftGroupId;
     private final List<Integer> members;
 
@@ -97,9 +98,16 @@ public final class BatchLosses {
       this.request = request;
       this.deadline = deadline;
       this.partition =
-          TopicQueries.partition(image, request.getTopic(), request.getPartition()).value();
-      this.raftGroupId = partition.partition().raftGroupId();
-      this.members = LossPlanner.members(image, partition.partition(), context::isReachable);
+          TopicPartition.newBuilder()
+              .setTopic(request.getTopic())
+              .setPartition(request.getPartition())
+              .build();
+      PartitionImage found =
+          TopicQueries.partition(image, request.getTopic(), request.getPartition())
+              .value()
+              .partition();
+      this.raftGroupId = found.raftGroupId();
+      this.members = LossPlanner.members(image, found, context::isReachable);
     }
 
     CompletableFuture<GiveUpBatchesResponse> start() {
@@ -129,7 +137,11 @@ public final class BatchLosses {
               evidence ->
                   context
                       .readPool()
-                      .supply(() -> new LossPlanner(partition, evidence).plan(indexes).value()));
+                      .supply(
+                          () ->
+                              new LossPlanner(partition, raftGroupId, evidence)
+                                  .plan(indexes)
+                                  .value()));
     }
 
     private CompletableFuture<GiveUpBatchesResponse> finish(

@@ -52,6 +52,8 @@ final class ReleasedLogs {
     logs.add(SegmentEntries.mixed(2_000));
     logs.add(QueueEntries.mixed(1_500));
     logs.add(MirroredEntries.mixed(300));
+    logs.add(LostEntries.in(SegmentEntries.mixed(300), index -> index % 20 == 0));
+    logs.add(LostEntries.in(QueueEntries.mixed(300), index -> index % 50 == 0));
     demandEveryKind(logs);
     try (DataOutputStream out =
         new DataOutputStream(new GZIPOutputStream(Files.newOutputStream(Path.of(args[0]))))) {

@@ -24,6 +24,8 @@ import dev.almadia.v1.GetOperationRequest;
 import dev.almadia.v1.GetServerInfoRequest;
 import dev.almadia.v1.GetServerInfoResponse;
 import dev.almadia.v1.GetUpgradeRequest;
+import dev.almadia.v1.GiveUpBatchesRequest;
+import dev.almadia.v1.GiveUpBatchesResponse;
 import dev.almadia.v1.ListBrokersRequest;
 import dev.almadia.v1.ListBrokersResponse;
 import dev.almadia.v1.ListOperationsRequest;
@@ -85,6 +87,10 @@ public final class FakeMembership extends ClusterServiceGrpc.ClusterServiceImplB
   public volatile Upgrade upgrade = Upgrade.newBuilder().setMinimumVersion("1.0").build();
   public volatile Balancing balancing = Balancing.newBuilder().setLeaderBalancing(true).build();
   public volatile UnsafeRecoverResponse recovery = UnsafeRecoverResponse.getDefaultInstance();
+
+  /** The plan of GiveUpBatches. */
+  public volatile GiveUpBatchesResponse losses = GiveUpBatchesResponse.getDefaultInstance();
+
   public volatile GetServerInfoResponse info =
       GetServerInfoResponse.newBuilder().setBrokerId(1).setVersion("1.0").build();
   volatile Supplier<Long> clock = System::currentTimeMillis;
@@ -291,6 +297,15 @@ public final class FakeMembership extends ClusterServiceGrpc.ClusterServiceImplB
     orders.add(request);
     balancing = balancing.toBuilder().setLeaderBalancing(request.getLeaderBalancing()).build();
     FakeCluster.answer(out, balancing);
+  }
+
+  @Override
+  public void giveUpBatches(
+      GiveUpBatchesRequest request, StreamObserver<GiveUpBatchesResponse> out) {
+    if (!request.getValidateOnly()) {
+      orders.add(request);
+    }
+    FakeCluster.answer(out, losses);
   }
 
   @Override

@@ -5,7 +5,6 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.internal.v1.EntryEvidence;
@@ -19,6 +18,7 @@ import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.StandIn;
 import dev.almadia.v1.DamagedRange;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.TopicPartition;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -51,16 +51,17 @@ public final class LossPlanner {
     }
   }
 
-  private final PartitionOfTopic partition;
+  private final TopicPartition partition;
   private final long raftGroupId;
   private final Remains remains;
   private final ReplicaEvidence newestState;
   private final ReplicaEvidence newestConfig;
 
   /** Takes the evidence of every member, by broker. */
-  public LossPlanner(PartitionOfTopic partition, SortedMap<Integer, ReplicaEvidence> replicas) {
+  public LossPlanner(
+      TopicPartition partition, long raftGroupId, SortedMap<Integer, ReplicaEvidence> replicas) {
     this.partition = partition;
-    this.raftGroupId = partition.partition().raftGroupId();
+    this.raftGroupId = raftGroupId;
     this.remains = new Remains(replicas);
     this.newestState = remains.best(ReplicaEvidence::getStateIndex);
     this.newestConfig = remains.best(ReplicaEvidence::getConfigIndex);
@@ -155,8 +156,8 @@ public final class LossPlanner {
   }
 
   private Decision<LossPlan> refuse(long index, String why) {
-    String topic = partition.topic().name();
-    int number = partition.partition().partition();
+    String topic = partition.getTopic();
+    int number = partition.getPartition();
     return Decision.refuse(
         BrokerError.of(
             ErrorReason.ERROR_REASON_DATA_CORRUPTION,
@@ -226,7 +227,7 @@ public final class LossPlanner {
           : List.of();
     }
     List<String> notes = new ArrayList<>();
-    if (partition.topic().name().equals(TopicNames.SCHEMAS) && !lost.isEmpty()) {
+    if (partition.getTopic().equals(TopicNames.SCHEMAS) && !lost.isEmpty()) {
       notes.add("The schemas and subject settings in these records are lost");
     }
     if (lost.stream().anyMatch(one -> one.mayBe(EntryKind.STAGED))) {

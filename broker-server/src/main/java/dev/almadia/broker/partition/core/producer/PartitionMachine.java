@@ -185,7 +185,6 @@ public final class PartitionMachine implements StateMachine {
       }
       loggedBytes = growth.appliedBytes();
     } else if (entry.kind() == EntryKind.LOST) {
-      // Only these two tables refuse entries that do not follow from the earlier ones.
       kafka.allowGaps();
       queues.allowGaps();
     }
@@ -360,6 +359,9 @@ public final class PartitionMachine implements StateMachine {
 
   private void applyChange(SegmentChange change, Entry entry) {
     long endOffset = segments.list().endOffset();
+    if (queues.hasGaps()) {
+      segments.trimFor(change);
+    }
     segments.change(change, entry, staged.readFrom());
     if (segments.list().endOffset() > endOffset) {
       queues.rolled(change.getQueueBytes());

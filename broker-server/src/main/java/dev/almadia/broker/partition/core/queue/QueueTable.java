@@ -47,6 +47,11 @@ public final class QueueTable {
     hasGaps = true;
   }
 
+  /** Whether the partition has applied a stand-in. */
+  public boolean hasGaps() {
+    return hasGaps;
+  }
+
   public void apply(QueueChange change) {
     for (QueueStep step : change.getStepsList()) {
       QueueState queue = queues.get(step.getQueueId());

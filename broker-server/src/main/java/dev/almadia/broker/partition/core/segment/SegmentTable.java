@@ -74,6 +74,19 @@ public final class SegmentTable {
     }
   }
 
+  /**
+   * Repeats a trim whose entry was given up, if the change's segment begins where that one ended.
+   */
+  public void trimFor(SegmentChange change) {
+    long firstOffset = change.getSegment().getFirstOffset();
+    int before = list.numberOf(firstOffset) - 1;
+    if (change.getVersion() == list.version()
+        && before >= 0
+        && list.segments().get(before).getEndOffset() != firstOffset) {
+      trim(firstOffset);
+    }
+  }
+
   public void trim(long offset) {
     list = list.from(offset);
   }
