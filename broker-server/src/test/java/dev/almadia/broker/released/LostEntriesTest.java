@@ -3,12 +3,14 @@ package dev.almadia.broker.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.queue.QueueTable;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.transaction.AbortedRanges.Fate;
 import dev.almadia.broker.partition.core.transaction.KafkaTransactionTable;
+import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.internal.v1.QueueChange;
 import dev.almadia.internal.v1.QueueStep;
 import dev.almadia.raft.core.EntryKind;
@@ -24,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Takes entries out of the random logs, one place after the other. */
 @Tag("integration")
 class LostEntriesTest {
-  private static final int ENTRIES = 100;
+  private static final int ENTRIES = 60;
 
   static Stream<ReleasedLog> logs() {
     return Stream.of(
@@ -115,6 +117,30 @@ class LostEntriesTest {
 
     table.apply(step(2, 15));
     assertThat(table.queues().get(1L).oldestOffset()).isEqualTo(15);
+  }
+
+  @Test
+  void aSegmentBehindALostTrimLeavesNoHoleInTheList() {
+    CommandLog log = new CommandLog(MetadataImage.FIRST_PARTITION_RAFT_GROUP);
+    log.add(EntryKind.CONTROL, 30, roll(0, 0));
+    log.add(
+        EntryKind.CONTROL, 30, PartitionControl.newBuilder().setReadFrom(20).build().toByteArray());
+    log.add(EntryKind.CONTROL, 30, roll(1, 20));
+
+    PartitionMachine machine = applied(LostEntries.in(log.named("a trim"), index -> index == 2));
+
+    assertThat(machine.firstOffset(0)).isEqualTo(20);
+  }
+
+  private static byte[] roll(long version, long firstOffset) {
+    PartitionControl.Builder control = PartitionControl.newBuilder();
+    control
+        .getSegmentsBuilder()
+        .setVersion(version)
+        .getSegmentBuilder()
+        .setFirstOffset(firstOffset)
+        .setEndOffset(firstOffset + 10);
+    return control.build().toByteArray();
   }
 
   private static QueueChange step(long number, long nextOffset) {

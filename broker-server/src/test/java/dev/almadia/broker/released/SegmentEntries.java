@@ -2,7 +2,11 @@
 package dev.almadia.broker.released;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
+import dev.almadia.broker.partition.core.producer.ProducerStamp;
+import dev.almadia.broker.partition.core.producer.ProducerStamps;
+import dev.almadia.broker.partition.core.producer.SequenceRange;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
@@ -182,6 +186,14 @@ final class SegmentEntries {
         TransactionFields.ofKafka("", StagedStamp.newBuilder().addMarkers(part).build(), 0));
   }
 
+  private ByteSlice producerOf(KafkaBatch batch) {
+    SequenceRange sequences =
+        new SequenceRange(nextOffset + 1, nextOffset + batch.count(), batch.count());
+    return ProducerStamps.encode(
+        new ProducerStamp(
+            KafkaProducers.nameOf(batch.producerId()), 0, false, 0, List.of(sequences)));
+  }
+
   private void addBatch(KafkaBatch batch, TransactionFields fields) {
     byte[] payload =
         StoredBatches.write(
@@ -193,7 +205,7 @@ final class SegmentEntries {
                 0,
                 batch.count(),
                 RecordForm.KAFKA,
-                ByteSlice.EMPTY,
+                batch.isControl() ? ByteSlice.EMPTY : producerOf(batch),
                 ByteSlice.EMPTY,
                 machine.loggedBytes(),
                 fields));
