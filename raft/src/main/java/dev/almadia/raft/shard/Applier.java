@@ -148,8 +148,8 @@ final class Applier {
     if (checkpoint == null) {
       throw new InvariantViolation("a machine lost the entries up to " + reset.start());
     }
-    isLost = false;
     detour = null;
+    isLost = false;
     restore(checkpoint);
   }
 

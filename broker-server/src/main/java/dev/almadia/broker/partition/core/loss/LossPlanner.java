@@ -227,6 +227,10 @@ public final class LossPlanner {
           : List.of();
     }
     List<String> notes = new ArrayList<>();
+    if (!lost.isEmpty() && !remains.knowsOffsetBefore(lost.get(0).index())) {
+      notes.add(
+          "The first range begins with the log. Its count includes earlier records, which are trimmed or stay in segments");
+    }
     if (partition.getTopic().equals(TopicNames.SCHEMAS) && !lost.isEmpty()) {
       notes.add("The schemas and subject settings in these records are lost");
     }

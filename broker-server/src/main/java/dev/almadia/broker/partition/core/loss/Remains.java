@@ -97,6 +97,12 @@ final class Remains {
     return proven.isEmpty() ? List.of(all.firstKey()) : proven;
   }
 
+  /** False at the start of a trimmed log whose replicas do not run. */
+  boolean knowsOffsetBefore(long index) {
+    return headed.lowerKey(index) != null
+        || index == best(ReplicaEvidence::getStartIndex).getStartIndex() + 1;
+  }
+
   /** The last known offset before an entry. */
   long offsetBefore(long index) {
     return Math.max(
