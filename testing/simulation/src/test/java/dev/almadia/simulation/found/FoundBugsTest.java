@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.server.RunningBroker;
-import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.FetchKafkaRequest;
 import dev.almadia.internal.v1.KafkaDataServiceGrpc;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -29,7 +28,6 @@ import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;
-import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.FetchResponse;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
@@ -52,6 +50,7 @@ import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicPartition;
 import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.TrimPartitionRequest;
+import dev.almadia.v1.TrimPartitionResponse;
 import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
 import io.grpc.Deadline;
@@ -282,7 +281,7 @@ class FoundBugsTest {
   }
 
   @Test
-  void aTrimThatMeetsDamageNamesItAndReportsTheReplica() {
+  void aTrimPassesADamagedLastCopyAndEndsItsDamage() {
     create(1, 1);
     lead(1);
     send(open(1), 1, 0);
@@ -302,9 +301,8 @@ class FoundBugsTest {
             TrimPartitionRequest.newBuilder().setTopic(NAME).setBeforeOffset(1).build(), answer());
 
     assertThat(cluster.runUntil(1_000, () -> !answers.isEmpty())).isTrue();
-    assertThat(Statuses.errorOf((Throwable) answers.get(0)).reason())
-        .isEqualTo(ErrorReason.ERROR_REASON_DATA_CORRUPTION);
-    assertThat(node.problem(group(0))).isNotNull();
+    assertThat(((TrimPartitionResponse) answers.get(0)).getLogStartOffset()).isEqualTo(1);
+    assertThat(cluster.runUntil(30_000, () -> node.damage(group(0)).isEmpty())).isTrue();
   }
 
   private boolean leadsFirst(int broker) {
