@@ -3,6 +3,11 @@ package dev.almadia.chaos.fault;
 
 import dev.almadia.chaos.site.DiskFailureMode;
 import dev.almadia.chaos.site.Site;
+import dev.almadia.client.Admin;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.v1.Partition;
+import dev.almadia.v1.VerifyPartitionRequest;
+import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -11,6 +16,7 @@ final class DiskFaults {
   private static final Kind.Need POWER = site -> site.disk(any(site)).powerCutMissing();
 
   private static final long SERVES_MILLIS = 3_000;
+  private static final Duration VERIFY_TIME = Duration.ofSeconds(10);
 
   private DiskFaults() {}
 
@@ -32,6 +38,13 @@ final class DiskFaults {
             "wrong-reads",
             "reads from a broker's disk return flipped bits",
             DiskFailureMode.WRONG_READS),
+        trouble("read-errors", "reads from a broker's disk fail", DiskFailureMode.READS_FAIL),
+        new Kind(
+                "damaged-entries",
+                "a bit changes in the stored records of a broker, which keeps its disk",
+                three,
+                DiskFaults::damagedEntries)
+            .withDiskAtRisk(),
         new Kind(
                 "bit-flip",
                 "a bit changes on the disk of a broker while it is down",
@@ -124,6 +137,42 @@ final class DiskFaults {
               return "broker " + hit[0] + " was killed, and its disk damaged: " + where;
             })
         .then(down -> "; it " + Recovery.replaceDisk(site, hit[0], down.contains(hit[0])));
+  }
+
+  /** Nobody replaces the disk, so the run fails unless the brokers repair it. */
+  private static Fault damagedEntries(SplittableRandom random, FaultContext context) {
+    Site site = context.site();
+    Victim victim = Victim.draw(random, context);
+    SplittableRandom own = random.split();
+    return ScriptedFault.of(
+            site,
+            "a bit changes in the stored records of a broker",
+            () -> {
+              int broker = victim.find();
+              return "the disk of broker "
+                  + broker
+                  + " was damaged: "
+                  + site.disk(broker).flipBitOfEntries(own);
+            })
+        .then(down -> readAllReplicas(context.admin()));
+  }
+
+  /** Lets the brokers find the damage before the next fault can hit another copy. */
+  private static String readAllReplicas(Admin admin) {
+    try {
+      for (Partition partition : admin.listPartitions("")) {
+        var unused =
+            admin.verifyPartition(
+                VerifyPartitionRequest.newBuilder()
+                    .setTopic(partition.getTopic())
+                    .setPartition(partition.getPartition())
+                    .build(),
+                VERIFY_TIME);
+      }
+      return "";
+    } catch (AlmadiaException e) {
+      return "; not all replicas could be read afterwards: " + e.getMessage();
+    }
   }
 
   private static Fault lostDisk(SplittableRandom random, FaultContext context) {

@@ -35,6 +35,7 @@ public final class Plans {
           "power-loss",
           "disk-full",
           "disk-hang",
+          "damaged-entries",
           "sync-failure",
           "store-stop",
           "store-slow",

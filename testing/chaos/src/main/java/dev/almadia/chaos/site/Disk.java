@@ -45,4 +45,11 @@ public interface Disk {
    * @return a description of the location
    */
   String flipBit(SplittableRandom random);
+
+  /**
+   * Flips a bit in a table file, a payload file or a segment. The broker may run.
+   *
+   * @return a description of the location
+   */
+  String flipBitOfEntries(SplittableRandom random);
 }

@@ -17,5 +17,7 @@ public enum DiskFailureMode {
    */
   SYNCS_FAIL,
   /** One read in fifty gives a wrong bit. */
-  WRONG_READS
+  WRONG_READS,
+  /** Reads fail with an input/output error. The stored bytes stay intact. */
+  READS_FAIL
 }

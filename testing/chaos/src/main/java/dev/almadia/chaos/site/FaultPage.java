@@ -20,7 +20,8 @@ final class FaultPage {
     SLOW_MICROS(2),
     SYNC_ERROR(3),
     WRONG_READS_PER_MILLION(4),
-    NOTING(5);
+    NOTING(5),
+    READ_ERROR(6);
 
     private final int place;
 

@@ -3,22 +3,25 @@ package dev.almadia.chaos.site;
 
 import java.io.File;
 import java.io.IOException;
-import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A data directory, on a volume of its own where the machine allows it. */
 final class LocalDisk implements Disk {
   private static final int SLOW_MICROS = 20_000;
   private static final int WRONG_READS_PER_MILLION = 20_000;
+  private static final String ENTRY_FILES = "(store|journal|segments)/.*\\.(sst|payloads|segment)";
 
   /** EIO, the same number on all systems. */
   private static final int INPUT_OUTPUT_ERROR = 5;
@@ -92,6 +95,7 @@ final class LocalDisk implements Disk {
         page.set(FaultPage.Harm.NOTING, 1);
         page.set(FaultPage.Harm.SYNC_ERROR, INPUT_OUTPUT_ERROR);
       }
+      case READS_FAIL -> page.set(FaultPage.Harm.READ_ERROR, INPUT_OUTPUT_ERROR);
       case WRONG_READS -> page.set(FaultPage.Harm.WRONG_READS_PER_MILLION, WRONG_READS_PER_MILLION);
     }
   }
@@ -108,6 +112,7 @@ final class LocalDisk implements Disk {
     page.set(FaultPage.Harm.STALLED, 0);
     page.set(FaultPage.Harm.SLOW_MICROS, 0);
     page.set(FaultPage.Harm.SYNC_ERROR, 0);
+    page.set(FaultPage.Harm.READ_ERROR, 0);
     page.set(FaultPage.Harm.WRONG_READS_PER_MILLION, 0);
     if (volume != null) {
       try {
@@ -148,43 +153,50 @@ final class LocalDisk implements Disk {
 
   @Override
   public synchronized String flipBit(SplittableRandom random) {
-    try {
-      List<Path> files;
-      try (Stream<Path> all = Files.walk(directory)) {
-        files =
-            all.filter(file -> Files.isRegularFile(file) && file.toFile().length() > 0)
-                .sorted()
-                .toList();
-      }
-      if (files.isEmpty()) {
-        return "nothing: there are no files";
-      }
-      Path path =
-          random.nextBoolean() ? files.get(random.nextInt(files.size())) : byBytes(files, random);
-      try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-        long at = random.nextLong(file.length());
-        int bit = random.nextInt(Byte.SIZE);
-        file.seek(at);
-        int value = file.read();
-        file.seek(at);
-        file.write(value ^ (1 << bit));
-        return "bit " + bit + " of byte " + at + " in " + directory.relativize(path);
-      }
+    return flipBitIn(files(), random, random.nextBoolean());
+  }
+
+  @Override
+  public synchronized String flipBitOfEntries(SplittableRandom random) {
+    Map<Path, Long> sizes = files();
+    sizes.keySet().removeIf(file -> !directory.relativize(file).toString().matches(ENTRY_FILES));
+    return flipBitIn(sizes, random, false);
+  }
+
+  private String flipBitIn(Map<Path, Long> sizes, SplittableRandom random, boolean ignoresSizes) {
+    List<Path> files =
+        sizes.entrySet().stream()
+            .filter(file -> file.getValue() > 0)
+            .map(Map.Entry::getKey)
+            .toList();
+    if (files.isEmpty()) {
+      return "nothing: there are no files";
+    }
+    Path path = ignoresSizes ? files.get(random.nextInt(files.size())) : byBytes(sizes, random);
+    try (FileChannel file =
+        FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      long at = random.nextLong(Math.max(1, file.size()));
+      int bit = random.nextInt(Byte.SIZE);
+      ByteBuffer value = ByteBuffer.allocate(1);
+      file.read(value, at);
+      file.write(value.put(0, (byte) (value.get(0) ^ (1 << bit))).flip(), at);
+      return "bit " + bit + " of byte " + at + " in " + directory.relativize(path);
+    } catch (NoSuchFileException e) {
+      return "nothing: the broker has just deleted " + directory.relativize(path);
     } catch (IOException e) {
       throw new SiteException("cannot damage " + directory, e);
     }
   }
 
   /** The file of any byte: mostly one with entries, where nobody looks for long. */
-  private static Path byBytes(List<Path> files, SplittableRandom random) {
-    long bytes = files.stream().mapToLong(file -> file.toFile().length()).sum();
-    long at = random.nextLong(bytes);
-    for (Path file : files) {
-      at -= file.toFile().length();
+  private static Path byBytes(Map<Path, Long> sizes, SplittableRandom random) {
+    long at = random.nextLong(sizes.values().stream().mapToLong(Long::longValue).sum());
+    for (Map.Entry<Path, Long> file : sizes.entrySet()) {
+      at -= file.getValue();
       if (at < 0) {
-        return file;
+        return file.getKey();
       }
     }
-    return files.get(0);
+    throw new IllegalStateException("the byte lies in no file");
   }
 }

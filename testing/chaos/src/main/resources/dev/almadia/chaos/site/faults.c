@@ -9,6 +9,7 @@
 //   3  error number that each sync fails with, without syncing anything
 //   4  of a million reads, how many give one wrong bit
 //   5  not 0: syncs fail, or have failed since the last loss of power, so writes are noted in CHAOS_LOST
+//   6  error number that each read fails with
 //
 // After a failed sync a system shows what it should have written, takes it for written, and writes nothing at the next sync. Ours has not
 // failed, and will write it. So the notes have what was on the disk before, and the tool puts that back when the power is cut: for each page that
@@ -33,7 +34,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { CLOCK_MILLIS, STALLED, SLOW_MICROS, SYNC_ERROR, WRONG_READS_PER_MILLION, NOTING, NUMBERS };
+enum { CLOCK_MILLIS, STALLED, SLOW_MICROS, SYNC_ERROR, WRONG_READS_PER_MILLION, NOTING, READ_ERROR, NUMBERS };
 
 enum { PAGE_BYTES = 4096 };
 
@@ -131,6 +132,13 @@ static void hang(int file) {
   }
 }
 
+static int read_fails(int file) {
+  int error = (int)numbers[READ_ERROR];
+  if (!error || !is_data(file)) return 0;
+  errno = error;
+  return 1;
+}
+
 static uint64_t draw(void) {
   static __thread uint64_t state;
   if (!state) state = (uintptr_t)&state ^ 0x9E3779B97F4A7C15u;
@@ -223,6 +231,7 @@ SYNC(fdatasync)
 
 ssize_t read(int file, void *bytes, size_t length) {
   hang(file);
+  if (read_fails(file)) return -1;
   ssize_t count = NEXT(read)(file, bytes, length);
   damage(file, bytes, count);
   return count;
@@ -230,6 +239,7 @@ ssize_t read(int file, void *bytes, size_t length) {
 
 ssize_t pread(int file, void *bytes, size_t length, off_t at) {
   hang(file);
+  if (read_fails(file)) return -1;
   ssize_t count = NEXT(pread)(file, bytes, length, at);
   damage(file, bytes, count);
   return count;
@@ -237,6 +247,7 @@ ssize_t pread(int file, void *bytes, size_t length, off_t at) {
 
 ssize_t pread64(int file, void *bytes, size_t length, off64_t at) {
   hang(file);
+  if (read_fails(file)) return -1;
   ssize_t count = NEXT(pread64)(file, bytes, length, at);
   damage(file, bytes, count);
   return count;

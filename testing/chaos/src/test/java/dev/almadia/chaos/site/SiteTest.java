@@ -260,6 +260,32 @@ class SiteTest {
   }
 
   @Test
+  void damageOfEntriesSparesOtherFiles() throws Exception {
+    open(false, 1);
+    Path journal = Files.createDirectory(site.disk(1).directory().resolve("journal"));
+    Files.write(journal.resolve("2.journal"), new byte[100_000]);
+    Path payloads = Files.write(journal.resolve("1.payloads"), new byte[1]);
+
+    assertThat(site.disk(1).flipBitOfEntries(new SplittableRandom(1))).endsWith("1.payloads");
+    assertThat(Files.readAllBytes(payloads)).hasSize(1).isNotEqualTo(new byte[1]);
+  }
+
+  @Test
+  void failedReadsLeaveTheDataIntact() throws Exception {
+    open(false, 1);
+    Disk disk = site.disk(1);
+    var missing = disk.missing(DiskFailureMode.READS_FAIL);
+    assumeTrue(missing.isEmpty(), missing::get);
+    assertThat(tell(1, "sync a 0000")).isEqualTo("written");
+
+    disk.begin(DiskFailureMode.READS_FAIL);
+    assertThat(tell(1, "read a")).startsWith("failed: ");
+
+    disk.heal();
+    assertThat(tell(1, "read a")).isEqualTo("0000");
+  }
+
+  @Test
   void limitsOneBroker() {
     open(false, 1);
     Machine machine = site.machine(1);
