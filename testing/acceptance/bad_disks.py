@@ -8,6 +8,7 @@ import subprocess
 from cluster import TOP, demand
 
 SOURCE = TOP / "testing/chaos/src/main/resources/dev/almadia/chaos/site/faults.c"
+ROUND_MAGIC = b"ALMAROUN"
 
 
 class BadDisk:
@@ -27,11 +28,11 @@ class BadDisk:
 
 
 def damage_journal(data: pathlib.Path, text: str) -> None:
-    """Flips a bit of the record with this text."""
+    """Destroys the header of the round with this text. A start would correct one bit, or get past damage in a record."""
     files = [file for file in data.glob("journal/*.journal") if text.encode() in file.read_bytes()]
     demand(files, f"no journal in {data} has {text}")
     for file in files:
-        place = file.read_bytes().index(text.encode())
+        content = file.read_bytes()
         with file.open("r+b") as journal:
-            journal.seek(place)
-            journal.write(bytes([ord(text[0]) ^ 1]))
+            journal.seek(content.rindex(ROUND_MAGIC, 0, content.index(text.encode())))
+            journal.write(bytes(len(ROUND_MAGIC)))

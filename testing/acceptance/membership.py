@@ -8,6 +8,7 @@ import subprocess
 import time
 
 from cluster import ALMADIA, Cluster, Failed, demand, free_ports
+from json_api import JsonApi
 from steady import Steady, longest, show
 
 TOPIC = "orders"
@@ -175,8 +176,11 @@ def flipped_bits(cluster, args):
     tables = cluster.flip_bits(harmed, files=4)
     read = cluster.json("bench", "consume", "--topic", TOPIC, "--from", "start", timeout=300)["records"]
     demand(read == told["records"], f"{told['records']} records were written, {read} read")
-    demand(cluster.cli("partitions", "verify", TOPIC, check=False, timeout=300).returncode == 10, "nobody noticed the damage")
     started = time.monotonic()
+    # It finds the damage that the reader has not met.
+    verify_equal(cluster, TOPIC)
+    metrics = JsonApi(cluster, harmed).send("/metrics").decode().splitlines()
+    demand(any(line.startswith("almadia_repaired_entries_total") and float(line.split()[-1]) for line in metrics), "no entry was repaired")
     while cluster.cli("cluster", "health", check=False).returncode != 0:
         demand(cluster.processes[harmed].poll() is None, f"broker {harmed} has stopped")
         demand(time.monotonic() < started + 180, "the cluster is not whole again after 180 s")

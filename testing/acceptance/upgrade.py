@@ -23,9 +23,10 @@ NEEDS_LEVEL: dict[int, tuple[str, dict[str, object]]] = {
     2: ("TopicService/CreateTopic",
         {"topic": {"topic": "large", "partitions": 1, "config": {"maxBatchBytes": 10 << 20}}, "validateOnly": True}),
     3: ("ClusterService/RestorePartition", {"topic": "absent", "validateOnly": True}),
+    4: ("ClusterService/GiveUpBatches", {"topic": "absent", "validateOnly": True}),
 }
-# No partition is lost here, so that call can only get past the check of the level.
-REFUSALS_AT_LEVEL = {"ClusterService/RestorePartition": "TOPIC_NOT_FOUND"}
+# Nothing is lost here, so these calls can only get past the check of the level.
+REFUSALS_AT_LEVEL = {"ClusterService/RestorePartition": "TOPIC_NOT_FOUND", "ClusterService/GiveUpBatches": "TOPIC_NOT_FOUND"}
 TRANSACTIONS_LEVEL = 1
 QUEUES_LEVEL = 2
 # The longest that brokers allow by default.
