@@ -12,9 +12,10 @@ from damage.rig import Rig
 GENERATIONS = (1, 2, 3)
 UNFLUSHED = 4
 # The records of each topic in a generation, and their size. Each record is a batch.
-SHAPES = {"small": (24, 2_500), "large": (3, 33_000), "compacted": (8, 9_000), "trimmed": (2, 100)}
-# More than the generations leave free of the first journal file.
-FILLER_BYTES = 340_000
+# The large ones come last, because the store may hold small rounds back from a flush.
+SHAPES = {"small": (24, 2_500), "compacted": (8, 9_000), "trimmed": (2, 100), "large": (3, 33_000)}
+# Each of these begins a journal file. With a flush between them, the first journal file becomes a payload file.
+FILLER_BYTES = (340_000, 720_000)
 
 
 @dataclasses.dataclass(frozen=True, order=True)
@@ -56,13 +57,15 @@ class Template:
         self.table_generations: dict[pathlib.Path, int] = {}
         shutil.rmtree(rig.data, ignore_errors=True)
         rig.start(*rig.ids, scrubs=False)
-        wait_until(lambda: rig.running() == rig.ids and not rig.findings(), "the cluster forms")
+        wait_until(lambda: "starting" not in map(rig.state, rig.ids), "the brokers start")
+        demand(rig.running() == rig.ids, f"on empty directories, the brokers are: {list(map(rig.state, rig.ids))}")
+        wait_until(lambda: not rig.findings(), "the cluster forms")
         for topic in SHAPES:
             self.create(topic, {"compaction": "COMPACTION_ON", "compactionMinAgeMs": 0} if topic == "compacted" else {})
         for generation in GENERATIONS:
             self.fill(generation)
             self.flush(generation)
-        wait_until(self.fill_journal_file, "each broker has a payload file", 30)
+        self.add("large", UNFLUSHED, 1, FILLER_BYTES[1])
         self.add("small", UNFLUSHED, *SHAPES["small"])
         wait_until(lambda: is_equal(rig, "small"), "the replicas are equal")
         rig.stop(*rig.ids)
@@ -98,14 +101,7 @@ class Template:
         if generation == GENERATIONS[-1]:
             self.order("CompactPartition", topic="compacted")
             self.order("TrimPartition", topic="trimmed", beforeOffset=1)
-
-    def fill_journal_file(self) -> bool:
-        """A flushed journal file becomes a payload file when another one begins."""
-        if all(any(self.rig.data.glob(f"{broker}/journal/*.payloads")) for broker in self.rig.ids):
-            return True
-        self.add("large", UNFLUSHED, 1, FILLER_BYTES)
-        wait_until(lambda: is_equal(self.rig, "large"), "the replicas are equal")
-        return False
+            self.add("large", generation, 1, FILLER_BYTES[0])
 
     def flush(self, generation: int) -> None:
         wait_until(lambda: all(is_equal(self.rig, topic) for topic in self.topics()), "the replicas are equal")
