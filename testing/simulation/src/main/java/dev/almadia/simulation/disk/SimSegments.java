@@ -153,18 +153,18 @@ public final class SimSegments implements SegmentFiles {
 
   /** Changes one bit of a file. */
   public void flipBit(long groupId, String name) {
-    int length = Objects.requireNonNull(files.get(new Name(groupId, name))).length;
-    damage(groupId, name, random.below(length), Flaw.WRONG_BYTES);
-  }
+    Name file = new Name(groupId, name);
+flip(file, random.below(Objects.requireNonNull(files.get(file)).length), random.below(Byte.SIZE)); }
 
-  /** Damages one byte of a file. A file has at most one place with read errors: the first. */
+private void flip(Name file, int position, int bit) {
+byte[] content = Objects.requireNonNull(files.get(file)).clone();
+content[position] ^= (byte) (1 << bit);
+put(file, content); }
+
+  /** Damages one byte of a file, in the same way on each disk. A file has at most one place with read errors: the first. */
   public void damage(long groupId, String name, int position, Flaw flaw) {
     Name file = new Name(groupId, name);
-    if (flaw == Flaw.WRONG_BYTES) {
-      byte[] content = Objects.requireNonNull(files.get(file)).clone();
-      content[position] ^= (byte) (1 << random.below(Byte.SIZE));
-      put(file, content);
-    } else {
+    if (flaw == Flaw.WRONG_BYTES) { flip(file, position, position % Byte.SIZE); } else {
       badBytes.putIfAbsent(file, new BadByte(position, flaw));
     }
   }

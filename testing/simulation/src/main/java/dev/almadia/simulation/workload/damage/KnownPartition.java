@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.damage;
 
+import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.segment.SegmentIndex;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
@@ -40,7 +41,7 @@ final class KnownPartition {
   private final NavigableMap<Long, ByteString> values = new TreeMap<>();
 
   /**
-   * The records under one checksum: an entry of the log, or a block of a segment.
+   * A stored batch, in the log or in a segment.
    *
    * @param place the entry's index, or a position in the segment's file
    */
@@ -108,7 +109,7 @@ final class KnownPartition {
     long rolledOffset = 0;
     for (Segment segment : cluster.world().invariants().segments().of(groupId).segments()) {
       if (segment.getEndOffset() <= offset) {
-        addBlocks(cluster.broker(broker).disk().segments(), segment, pieces);
+        addBatches(cluster.broker(broker).disk().segments(), segment, pieces);
       }
       rolledOffset = segment.getEndOffset();
     }
@@ -122,32 +123,27 @@ final class KnownPartition {
     return pieces;
   }
 
-  private void addBlocks(SimSegments files, Segment segment, List<Piece> pieces) {
-    long[] lastByteRead = {0};
-    SegmentReader.Source file =
-        (at, length) -> {
-          lastByteRead[0] = at + length - 1;
-          return files.read(groupId, segment.getName(), at, length);
-        };
-    SegmentReader reader = new SegmentReader(segment, SegmentIndex.read(segment, file), file);
-    long offset = segment.getFirstOffset();
-    while (reader.hasRecordsFrom(offset)) {
-      List<SegmentReader.Batch> block = reader.read(offset, 1);
-      long next = block.get(block.size() - 1).nextOffset();
-      add(new Piece(offset, next, segment.getName(), lastByteRead[0]), pieces);
-      offset = next;
-    }
-  }
+  private void addBatches(SimSegments files, Segment segment, List<Piece> pieces) {
+    byte[] bytes = files.read(groupId, segment.getName(), 0, segment.getFileBytes());
+SegmentReader.Source file = (at, length) -> Arrays.copyOfRange(bytes, (int) at, (int) at + length);
+long offset = segment.getFirstOffset();
+// The batches are slices of one read from the start of the file.
+for (SegmentReader.Batch batch : new SegmentReader(segment, SegmentIndex.read(segment, file), file).read(0, Long.MAX_VALUE)) {
+int middle = batch.bytes().offset() + batch.bytes().length() / 2;
+add(new Piece(offset, batch.nextOffset(), segment.getName(), middle), pieces);
+offset = batch.nextOffset();
+} }
 
-  private void add(Piece piece, List<Piece> pieces) {
+private void add(Piece piece, List<Piece> pieces) {
     pieces.add(random.between(0, pieces.size()), piece);
   }
 
   /** Damages a broker's copy for good, if it has one. */
   void damage(int broker, Piece piece) {
     SimDisk disk = cluster.broker(broker).disk();
-    Flaw flaw = random.pick(List.of(Flaw.WRONG_BYTES, Flaw.BAD_SECTOR));
     String segment = piece.segment();
+// In a segment, a bad sector would take the neighbouring batches too.
+Flaw flaw = segment == null && random.chance(0.5) ? Flaw.BAD_SECTOR : Flaw.WRONG_BYTES;
     cluster
         .world()
         .trace()
