@@ -154,17 +154,27 @@ public final class SimSegments implements SegmentFiles {
   /** Changes one bit of a file. */
   public void flipBit(long groupId, String name) {
     Name file = new Name(groupId, name);
-flip(file, random.below(Objects.requireNonNull(files.get(file)).length), random.below(Byte.SIZE)); }
+    flip(
+        file,
+        random.below(Objects.requireNonNull(files.get(file)).length),
+        random.below(Byte.SIZE));
+  }
 
-private void flip(Name file, int position, int bit) {
-byte[] content = Objects.requireNonNull(files.get(file)).clone();
-content[position] ^= (byte) (1 << bit);
-put(file, content); }
+  private void flip(Name file, int position, int bit) {
+    byte[] content = Objects.requireNonNull(files.get(file)).clone();
+    content[position] ^= (byte) (1 << bit);
+    put(file, content);
+  }
 
-  /** Damages one byte of a file, in the same way on each disk. A file has at most one place with read errors: the first. */
+  /**
+   * Damages one byte of a file, in the same way on each disk. A file has at most one place with
+   * read errors: the first.
+   */
   public void damage(long groupId, String name, int position, Flaw flaw) {
     Name file = new Name(groupId, name);
-    if (flaw == Flaw.WRONG_BYTES) { flip(file, position, position % Byte.SIZE); } else {
+    if (flaw == Flaw.WRONG_BYTES) {
+      flip(file, position, position % Byte.SIZE);
+    } else {
       badBytes.putIfAbsent(file, new BadByte(position, flaw));
     }
   }

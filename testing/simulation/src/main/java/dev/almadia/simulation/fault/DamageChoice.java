@@ -64,7 +64,12 @@ public final class DamageChoice {
     boolean hitsHeader = random.chance(0.3);
     boolean hitsPayload = !hitsHeader || random.chance(0.5);
     for (long index = first; index <= last; index++) {
-      if (flaw == Flaw.PASSING_ERROR || mayDamage(broker, own.entry(index).id())) {
+      // Nothing may be left that tells the term of a log's last entry.
+      boolean losesId =
+          index >= own.commitIndex()
+              && (hitsHeader || own.isHeaderBad(index))
+              && (hitsPayload || own.isEntryBad(index));
+      if (flaw == Flaw.PASSING_ERROR || mayDamage(broker, own.entry(index).id(), losesId)) {
         if (hitsHeader) {
           broker.disk().damageHeader(groupId, index, flaw);
           trace(broker, "header " + index, flaw);
@@ -107,7 +112,7 @@ public final class DamageChoice {
         .note(broker.id(), "is damaged:", "group " + groupId + ", " + place + ", " + flaw);
   }
 
-  private boolean mayDamage(SimBroker broker, EntryId id) {
+  private boolean mayDamage(SimBroker broker, EntryId id, boolean losesId) {
     List<StoredGroup> kept =
         keepersBeside(broker)
             .map(other -> Objects.requireNonNull(other.disk().find(groupId)))
@@ -117,7 +122,7 @@ public final class DamageChoice {
     boolean hasWholeMajority =
         kept.stream().filter(log -> log.badIndexes().isEmpty()).count() > voters.size() / 2;
     boolean isCommitted = id.index() <= cluster.world().invariants().committed(groupId);
-    if (!Features.isUsed(Feature.ENTRY_REPAIRS, cluster.image()) || !isCommitted) {
+    if (!Features.isUsed(Feature.ENTRY_REPAIRS, cluster.image()) || !isCommitted || losesId) {
       return isSettled && hasWholeMajority && (copies > 0 || !isCommitted);
     }
     // A move may remove any voter before the damage is noticed.

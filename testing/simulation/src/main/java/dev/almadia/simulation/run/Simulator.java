@@ -62,6 +62,7 @@ public final class Simulator implements SeedRunner {
     private final List<Workload.Kind> workloads;
     private final boolean minorityStaysBroken;
     private final boolean members;
+    private final long healMillisMax;
     private final boolean isShort;
     private final String options;
 
@@ -72,6 +73,7 @@ public final class Simulator implements SeedRunner {
       isShort = scenario.isShort();
       ClusterOptions made = scenario.cluster(random);
       members = scenario.hints().members();
+      healMillisMax = scenario.fillsReplicas() ? MOVE_MILLIS_MAX : REST_MILLIS_MAX;
       minorityStaysBroken = scenario.ending().breaksMinority(random.split("ending"));
       SimRandom chance = random.split("faults");
       // Where brokers may be lost for good, each group has to be able to do without them.
@@ -158,7 +160,7 @@ public final class Simulator implements SeedRunner {
       }
       List<Integer> healthy = faults.healthy();
       Convergence healed = Convergence.whileUsed(cluster, healthy);
-      long healMillisMax = members ? MOVE_MILLIS_MAX : REST_MILLIS_MAX;
+
       if (!converges(healed, "a healed cluster serves", healMillisMax)) {
         return;
       }

@@ -41,6 +41,7 @@ final class DamageScenario {
                         random.pick(RESTARTS),
                         random.pick(LAGS))))
             .withEveryKind()
+            .withRebuilds()
             .with(new Intensity(4, 20, 50, false))
             .with(Ending.HEAL_ALL);
     switch (random.below(5)) {

@@ -41,6 +41,7 @@ public final class Scenario {
   private List<Long> trimPausesMillis = List.of();
   private boolean onlyMoves;
   private boolean hasEveryKind;
+  private boolean hasRebuilds;
   private double rollingShare;
   private Resenders resendersMax = Resenders.NONE;
   private Consumers consumersMax = Consumers.NONE;
@@ -110,6 +111,11 @@ public final class Scenario {
     return this;
   }
 
+  Scenario withRebuilds() {
+    hasRebuilds = true;
+    return this;
+  }
+
   Scenario withSecurity() {
     isSecure = true;
     return this;
@@ -173,6 +179,11 @@ public final class Scenario {
 
   public ClusterHints hints() {
     return hints;
+  }
+
+  /** Whether the healed cluster may have new replicas to fill. */
+  public boolean fillsReplicas() {
+    return hasRebuilds || hints.members();
   }
 
   public Ending ending() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.simulation.disk.Flaw;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.run.RunSpec;
 import dev.almadia.simulation.run.Simulator;
@@ -127,16 +128,14 @@ class SimClusterTest {
   }
 
   @Test
-  void aDamagedReplicaIsGivenUpAndFilledAgain() {
+  void aReplicaWithAnUnreadableStateIsGivenUpAndFilledAgain() {
     SimCluster cluster = started(3, 3);
     rests(cluster);
     createTopic(cluster, "orders", 4);
     rests(cluster);
     SimBroker harmed = cluster.brokers().get(2);
     harmed.kill(false);
-    for (int i = 0; i < 8; i++) {
-      boolean unused = harmed.disk().flipBit((group, index) -> group >= FIRST);
-    }
+    harmed.disk().damageState(FIRST);
     harmed.start();
     assertThat(cluster.runUntil(10_000, () -> hasProblem(cluster, harmed))).isTrue();
 
@@ -145,20 +144,21 @@ class SimClusterTest {
 
   /** Nobody but a reader finds it, maybe years later. */
   @Test
-  void aReplicaThatIsFoundDamagedWhileItRunsIsReplaced() {
+  void aReplicaThatIsFoundDamagedWhileItRunsIsRepairedInPlace() {
     SimCluster cluster = started(3, 3);
     rests(cluster);
     createTopic(cluster, "orders", 1);
     rests(cluster);
     SimBroker harmed = cluster.brokers().get(2);
-    assertThat(harmed.disk().flipBit((group, index) -> index == 1 && group >= FIRST)).isTrue();
+    harmed.disk().damagePayload(FIRST, 1, Flaw.WRONG_BYTES);
     VerifyPartitionRequest request = VerifyPartitionRequest.newBuilder().setTopic("orders").build();
     VerifyPartitionResponse compared =
         answer(cluster, (stub, out) -> stub.verifyPartition(request, out));
     assertThat(compared.getEqual()).isFalse();
-    assertThat(hasProblem(cluster, harmed)).isTrue();
 
-    assertHeals(cluster, harmed);
+    assertThat(cluster.runUntil(5_000, () -> !harmed.disk().find(FIRST).isBad(1))).isTrue();
+    assertThat(harmed.diskReplica(FIRST)).isEqualTo(ReplicaId.of(3, 0));
+    rests(cluster);
   }
 
   private static void assertHeals(SimCluster cluster, SimBroker harmed) {

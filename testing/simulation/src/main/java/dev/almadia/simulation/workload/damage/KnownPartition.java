@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.damage;
 
-import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.segment.SegmentIndex;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
@@ -20,6 +19,7 @@ import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.VerifyPartitionRequest;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -125,16 +125,20 @@ final class KnownPartition {
 
   private void addBatches(SimSegments files, Segment segment, List<Piece> pieces) {
     byte[] bytes = files.read(groupId, segment.getName(), 0, segment.getFileBytes());
-SegmentReader.Source file = (at, length) -> Arrays.copyOfRange(bytes, (int) at, (int) at + length);
-long offset = segment.getFirstOffset();
-// The batches are slices of one read from the start of the file.
-for (SegmentReader.Batch batch : new SegmentReader(segment, SegmentIndex.read(segment, file), file).read(0, Long.MAX_VALUE)) {
-int middle = batch.bytes().offset() + batch.bytes().length() / 2;
-add(new Piece(offset, batch.nextOffset(), segment.getName(), middle), pieces);
-offset = batch.nextOffset();
-} }
+    SegmentReader.Source file =
+        (at, length) -> Arrays.copyOfRange(bytes, (int) at, (int) at + length);
+    long offset = segment.getFirstOffset();
+    // The batches are slices of one read from the start of the file.
+    for (SegmentReader.Batch batch :
+        new SegmentReader(segment, SegmentIndex.read(segment, file), file)
+            .read(0, Long.MAX_VALUE)) {
+      int middle = batch.bytes().offset() + batch.bytes().length() / 2;
+      add(new Piece(offset, batch.nextOffset(), segment.getName(), middle), pieces);
+      offset = batch.nextOffset();
+    }
+  }
 
-private void add(Piece piece, List<Piece> pieces) {
+  private void add(Piece piece, List<Piece> pieces) {
     pieces.add(random.between(0, pieces.size()), piece);
   }
 
@@ -142,8 +146,8 @@ private void add(Piece piece, List<Piece> pieces) {
   void damage(int broker, Piece piece) {
     SimDisk disk = cluster.broker(broker).disk();
     String segment = piece.segment();
-// In a segment, a bad sector would take the neighbouring batches too.
-Flaw flaw = segment == null && random.chance(0.5) ? Flaw.BAD_SECTOR : Flaw.WRONG_BYTES;
+    // In a segment, a bad sector would take the neighbouring batches too.
+    Flaw flaw = segment == null && random.chance(0.5) ? Flaw.BAD_SECTOR : Flaw.WRONG_BYTES;
     cluster
         .world()
         .trace()
