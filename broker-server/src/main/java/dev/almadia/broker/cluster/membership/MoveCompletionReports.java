@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.Route;
@@ -84,16 +85,26 @@ public final class MoveCompletionReports {
   }
 
   /**
-   * Settling destroys the replicas that have left. If this leader is damaged, one of them may have
-   * the only intact copy. Raft itself removes no voter until those that stay have all segments.
+   * Settling destroys the replicas that have left, and one of them may have the only intact copy.
+   * That is so if this leader is damaged. With a lower replication factor it may not know that,
+   * because no newcomer has just copied its data.
    */
   private boolean mayNeedLeaving(MetadataImage image, long raftGroupId) {
     PartitionOfTopic placed = image.partitionOf(raftGroupId);
     return placed != null
         && (!context.raft().damage(raftGroupId).isEmpty()
-            || context.raft().problem(raftGroupId) != null)
+            || context.raft().problem(raftGroupId) != null
+            || changesFactor(image, placed))
         && placed.partition().leaving().stream()
             .anyMatch(id -> placed.partition().replicaOn(ReplicaId.broker(id)) == id);
+  }
+
+  private static boolean changesFactor(MetadataImage image, PartitionOfTopic placed) {
+    return image.runningOperations().stream()
+        .anyMatch(
+            one ->
+                one.kind() == OperationKind.REPLICATION
+                    && one.topic().equals(placed.topic().name()));
   }
 
   private void prove(MetadataImage image, Map<Long, SettledGroup> doubted) {

@@ -107,7 +107,6 @@ class LastCopiesTest {
   void aLowerReplicationFactorKeepsTheOnlyIntactCopy() {
     start(WITHOUT_REPAIRS, 1, 2);
     disk(1).damagePayload(GROUP, 5, Flaw.PASSING_ERROR);
-    await(() -> !raft(1).damage(GROUP).isEmpty());
     MetadataCommand.Builder lower = MetadataCommand.newBuilder();
     lower
         .getStartOperationBuilder()
