@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Loop;
@@ -36,6 +37,7 @@ final class ClusterMeters {
 
   private final BrokerContext context;
   private final Router router;
+  private final LocalPartitions local;
   private final ClusterFactsCollector collector;
   private final MultiGauge reachable;
   private final AtomicLong partitions;
@@ -52,6 +54,7 @@ final class ClusterMeters {
   ClusterMeters(ControlParts parts, ClusterFactsCollector collector) {
     this.context = parts.context();
     this.router = parts.router();
+    this.local = parts.partitions();
     this.collector = collector;
     MeterRegistry meters = context.meters();
     reachable = Metric.BROKER_REACHABLE.rows(meters);
@@ -122,7 +125,8 @@ final class ClusterMeters {
 
   private boolean isDamaged(long raftGroupId) {
     return (context.raft().problem(raftGroupId) != null && !context.raft().isNewer(raftGroupId))
-        || !context.raft().damage(raftGroupId).isEmpty();
+        || !context.raft().damage(raftGroupId).isEmpty()
+        || (local.isOpen(raftGroupId) && !local.get(raftGroupId).segments().damage().isEmpty());
   }
 
   /**

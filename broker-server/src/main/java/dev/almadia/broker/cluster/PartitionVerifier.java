@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.cluster.core.health.DamageFindings;
 import dev.almadia.broker.cluster.ReplicaReports.Reports;
+import dev.almadia.broker.cluster.core.health.DamageFindings;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -171,7 +171,9 @@ final class PartitionVerifier {
                 "broker_id",
                 broker));
       }
-      return report.getProblem().isEmpty() ? null : damaged(broker, DamageFindings.problemOf(report));
+      return report.getProblem().isEmpty()
+          ? null
+          : damaged(broker, DamageFindings.problemOf(report));
     }
 
     private Failure damaged(int broker, String problem) {

@@ -346,6 +346,7 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     core.groupConfig().voters().stream()
         .filter(voter -> ReplicaId.broker(voter) == brokerId)
         .max(Comparator.comparingInt(ReplicaId::life))
+        .filter(voter -> !loads.isBehindDamage(voter))
         .ifPresent(voter -> input(new RaftInput.TransferTo(voter)));
   }
 

@@ -5,6 +5,7 @@ import dev.almadia.raft.core.Effects;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.RaftInput;
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.StoreException;
 import java.util.HashMap;
 import java.util.List;
@@ -196,6 +197,21 @@ final class SlotLoads {
       answer.accept(loaded);
       context.ready(slot);
     }
+  }
+
+  /**
+   * Whether a follower lacks an entry that is damaged here. A transfer to it would only block
+   * writes.
+   */
+  boolean isBehindDamage(int replicaId) {
+    List<Damage> damage = context.parts.views().damage().of(slot.groupId());
+    return !damage.isEmpty()
+        && slot.peers().stream()
+            .anyMatch(
+                peer ->
+                    peer.replicaId() == replicaId
+                        && peer.matchIndex()
+                            < Math.min(slot.lastIndex(), damage.get(damage.size() - 1).toIndex()));
   }
 
   /** Entries that leave the log are no longer damaged. */

@@ -68,6 +68,27 @@ class DamagedLogTest {
   }
 
   @Test
+  void leadershipGoesOnlyToAFollowerThatHasTheDamagedEntries() {
+    MemoryCluster three = MemoryCluster.ofThree(1);
+    three.create(GROUP);
+    three.awaitLeaders();
+    three.proposeAll(GROUP, 1);
+    three.broker(3).diskHangs();
+    three.proposeAll(GROUP, 10);
+    RaftNode leader = three.broker(1).node();
+    leader.setDamage(GROUP, 8, 8, List.of(new Damage(GROUP, 8, 8, "bad")));
+    long commitIndex = leader.view(GROUP).commitIndex();
+
+    leader.transferLeadership(GROUP, 3);
+    three.run(10);
+    three.propose(GROUP, "not blocked");
+    three.runUntil("a write", 200, () -> leader.view(GROUP).commitIndex() > commitIndex);
+
+    leader.transferLeadership(GROUP, 2);
+    three.runUntil("the transfer", 500, () -> three.leads(2, GROUP));
+  }
+
+  @Test
   void damageEndsWithItsReplica() {
     fill();
     node().setDamage(GROUP, 4, 6, List.of(new Damage(GROUP, 4, 6, "bad")));

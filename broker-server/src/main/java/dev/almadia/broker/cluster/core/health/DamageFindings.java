@@ -16,21 +16,14 @@ import java.util.List;
 public final class DamageFindings {
   private DamageFindings() {}
 
-  /** What is wrong with a replica or its log, in one line; empty if nothing is. */
+  /** What is wrong with a replica, its log or its segments, in one line; empty if nothing is. */
   public static String problemOf(ReplicaReport report) {
-    // Segments are copied as files, and have findings of their own.
-    List<DamagedRange> ranges = inLog(report);
+    List<DamagedRange> ranges = report.getDamageList();
     return ranges.isEmpty()
         ? report.getProblem()
         : (report.getProblem().isEmpty() ? "" : report.getProblem() + "; ")
             + "it cannot read "
             + DamageTexts.of(ranges);
-  }
-
-  private static List<DamagedRange> inLog(ReplicaReport report) {
-    return report.getDamageCount() == 0
-        ? List.of()
-        : report.getDamageList().stream().filter(range -> range.getLastIndex() > 0).toList();
   }
 
   /** The finding for a replica that has a {@link #problemOf problem}. */
@@ -51,7 +44,7 @@ public final class DamageFindings {
                     : " is damaged and not served: ")
                 + problemOf(report))
         .setHint(
-            inLog(report).isEmpty() || report.getHeld()
+            report.getDamageList().isEmpty() || report.getHeld()
                 ? RepairHints.ofPartition(brokerId)
                 : RepairHints.ofEntries(image, placed))
         .build();
