@@ -252,13 +252,13 @@ class Faults:
         self.client.call("TopicService/CreateTopic", topic={"topic": "table", "partitions": 1, "replicationFactor": 1, "config": config})
         self.client.call("ProducerService/Produce", topic="table", batch={"records": {"records": [{"key": "a2V5", "value": "MQ=="}]}})
         self.client.call("TopicService/CompactPartition", topic="table")
-        self.cause("SEGMENT_LOST")
+        self.cause("SEGMENT_LOST", "REPLICA_DAMAGED")
         for path in self.cluster.directory.glob("data-*/segments/*/*"):
             path.unlink(missing_ok=True)
         self.cluster.cli("partitions", "verify", "table", check=False)
         self.expect("SEGMENT_LOST")
         self.client.call("TopicService/DeleteTopic", topic="table")
-        self.expect_end("SEGMENT_LOST")
+        self.expect_end("SEGMENT_LOST", "REPLICA_DAMAGED")
 
     def lose_objects(self) -> None:
         """An object is deleted, and then the whole store is away."""
@@ -375,6 +375,8 @@ class Faults:
                 file.seek(at)
                 file.write(bytes([piece[0] ^ 16]))
         self.client.call("TopicService/VerifyPartition", topic="archive")
+        # The lost segment has fired this alert before.
+        wait_until(lambda: "REPLICA_DAMAGED" in self.prometheus.firing(), "the flipped bit fires its alert", 60)
         self.expect("REPLICA_DAMAGED")
         wait_until(lambda: self.cluster.cli("partitions", "verify", "archive", check=False).returncode == 0, "the replica is repaired", 60)
 
