@@ -15,7 +15,7 @@ PAGE_BYTES = 4096
 # In the length of a manifest's record, this bit points beyond the end of the file and within its block.
 FLIPPED_BIT = 0x40
 # The operator acts when the messages have been the same for this long.
-OPERATOR_SECONDS = 3
+OPERATOR_SECONDS = 2
 COMMANDS_MAX = 12
 POLL_SECONDS = 0.4
 
@@ -45,8 +45,7 @@ class Cell:
                      for broker, generation in LAYOUTS[layout].generations.items()]
         has_intact_disk = layout == "one" or self.fault == "passing"
         self.may_lose = set() if has_intact_disk else set.intersection(*(hit.at_risk for hit in self.hits))
-        # A store without a whole journal may have forgotten votes, even if no record is at risk.
-        self.must_heal = has_intact_disk or not (self.may_lose or part.startswith("journal"))
+        self.must_heal = has_intact_disk or not (self.may_lose or self.part.is_vital)
         self.refusals: dict[int, str] = {}
 
     def run(self) -> str:
@@ -56,13 +55,12 @@ class Cell:
         stored = self.stored_files()
         self.rig.start(*self.rig.ids)
         was_read = self.meet_damage()
+        if len(self.refusals) == len(self.rig.ids):
+            demand(stored == self.stored_files(), f"a start that was refused has changed files: {self.refusals}")
         if self.fault == "passing":
             self.rig.note("the read errors end")
             self.rig.sectors.clear()
-        if not self.settle(has_operator=not self.must_heal):
-            demand(self.part.is_vital, f"the damage is beyond repair: {self.refusals}")
-            demand(stored.items() <= self.stored_files().items(), "a start that was refused has changed files")
-            return f"needs a backup: all {len(self.template.records)} lost"
+        self.settle(has_operator=not self.must_heal)
         lost = self.count_lost(self.template.records)
         demand(lost <= self.may_lose, f"{len(lost)} records are lost after {self.operator.commands}, "
                f"of which these were not at risk: {[record.mark.decode() for record in sorted(lost - self.may_lose)][:5]}")
@@ -128,8 +126,8 @@ class Cell:
         listed = self.rig.call("TopicService/ListTopics")
         return self.template.topics() if "error" in listed else [topic["topic"] for topic in listed.get("topics", [])]
 
-    def settle(self, has_operator: bool) -> bool:
-        """Waits until the cluster is healthy, and all replicas are readable and equal. Returns false if no disk can be repaired."""
+    def settle(self, has_operator: bool) -> None:
+        """Waits until the cluster is healthy, and all replicas are readable and equal."""
         began = changed = time.monotonic()
         earlier: list[str] = []
         while complaints := self.complaints():
@@ -141,13 +139,9 @@ class Cell:
                     self.refusals.clear()
                     began = time.monotonic()
                 changed = time.monotonic()
-                if self.operator.beyond_repair == set(self.rig.ids):
-                    self.rig.stop(*self.rig.ids)
-                    return False
             if time.monotonic() > began + self.patience_seconds or len(self.operator.commands) > COMMANDS_MAX:
                 raise Failed(f"not healthy after {self.operator.commands or 'no command'}: {complaints[0]}")
             time.sleep(POLL_SECONDS)
-        return True
 
     def read(self, topic: str, records: list[Record], seconds: float = 30) -> tuple[set[int], set[int], str]:
         """Returns the offsets that were read, those that were reported as lost, and the error. Fails on a wrong record."""

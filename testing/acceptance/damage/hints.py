@@ -17,7 +17,6 @@ class Operator:
         self.rig = rig
         self.commands: list[str] = []
         self.accepted_plans = ""
-        self.beyond_repair: set[int] = set()
 
     def follow(self, messages: list[str]) -> bool:
         """Returns whether a command has changed anything."""
@@ -26,8 +25,7 @@ class Operator:
         if brokers := {int(BROKER.findall(message)[0]) for command, message in hints if command == "repair"}:
             self.rig.stop(*brokers)
             for broker in sorted(brokers):
-                if "cannot be repaired" in self.run("repair", ["repair", "--data", str(self.rig.data / str(broker))]):
-                    self.beyond_repair.add(broker)
+                self.run("repair", ["repair", "--data", str(self.rig.data / str(broker))])
             self.rig.start(*brokers)
         else:
             for words in (command.split() for command in sorted(dict(hints))):
@@ -35,16 +33,15 @@ class Operator:
                     self.run(words[1], words)
         return len(self.commands) > before
 
-    def run(self, name: str, words: list[str]) -> str:
+    def run(self, name: str, words: list[str]) -> None:
         """Asks for the plan, and confirms it as the plan says."""
         plan = self.rig.cli(*words, "--dry-run")[1]
         if (step := NEXT_STEP.search(plan)) and self.rig.cli(*step[1].split())[0] in SUCCESSES:
             self.commands.append(name)
             self.accepted_plans += plan
-        return plan
 
     def has_accepted_end_of(self, topic: str) -> bool:
         """Whether a plan has said that this topic loses its last records, or is removed."""
         rows = re.findall(rf"^{topic}\b.*", self.accepted_plans, re.MULTILINE)
-        return any(" none " not in row or "last writes of any other" in self.accepted_plans for row in rows) or (
-            not rows and "its topic is lost" in self.accepted_plans)
+        return (any(" none " not in row or "last writes of any other" in self.accepted_plans for row in rows) if rows
+                else "its topic is lost" in self.accepted_plans)

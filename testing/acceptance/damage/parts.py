@@ -61,7 +61,6 @@ class Disk:
         return hit
 
     def journal(self, part: str) -> Hit:
-        """A repair ends a log at its first missing entry."""
         unflushed = [record for record in self.template.records if (record.topic, record.generation) == ("small", UNFLUSHED)]
         record = unflushed[self.generation * len(unflushed) // UNFLUSHED]
         file = self.file("journal/*.journal", record.mark)
@@ -69,8 +68,8 @@ class Disk:
         own = middle([each for each in rounds if overlap(each, places[record])])
         hit = self.hit(file, {"header": middle(own[:formats.ROUND_HEADER_BYTES]), "body": middle(places[record]),
                               "last": middle(rounds[-1])}[part])
-        first = min(each.start for each in rounds if overlap(each, hit.span))
-        hit.at_risk = {each for each in unflushed if places[each].start > first}
+        harmed = [each for each in rounds if overlap(each, hit.span)]
+        hit.at_risk = {record for record, place in places.items() if any(overlap(place, each) for each in harmed)}
         return hit
 
     def payload(self) -> Hit:
@@ -113,16 +112,16 @@ class Disk:
         table = self.own_table("headers")
         first_key, content = next(table.rows(table.blocks[0]))[0], file.read_bytes()
         edit = middle([each for each in formats.manifest_records(content) if first_key in content[each.start:each.stop]])
-        return self.hit(file, edit.start + 5 if part == "length" else middle(edit[formats.MANIFEST_HEADER_BYTES:]), self.template.records)
+        return self.hit(file, edit.start + 5 if part == "length" else middle(edit[formats.MANIFEST_HEADER_BYTES:]))
 
     def mark(self) -> Hit:
         file = self.file("synced.mark", b"ALMAMARK")
         newest_round = max(16, 4096 + 16, key=lambda at: file.read_bytes()[at:at + 8])
         return self.hit(file, newest_round)
 
-    def small_file(self, pattern: str, at_risk: Iterable[Record] = ()) -> Hit:
+    def small_file(self, pattern: str) -> Hit:
         file = self.file(pattern)
-        return self.hit(file, middle(range(file.stat().st_size)), at_risk)
+        return self.hit(file, middle(range(file.stat().st_size)))
 
     def segment(self, part: str) -> Hit:
         record = self.record("compacted")
@@ -135,15 +134,15 @@ class Disk:
 class Part:
     title: str
     aim: Callable[[Disk], Hit]
-    # Without it a store does not open, and only other brokers or a backup can help.
+    # Without it a store may have forgotten votes. So it may need a command, even if no record is at risk.
     is_vital: bool = False
     is_read: bool = True
 
 
 PARTS = {
-    "journal-header": Part("journal: header of a round", lambda disk: disk.journal("header")),
-    "journal-body": Part("journal: body of a round", lambda disk: disk.journal("body")),
-    "journal-last": Part("journal: last round", lambda disk: disk.journal("last")),
+    "journal-header": Part("journal: header of a round", lambda disk: disk.journal("header"), is_vital=True),
+    "journal-body": Part("journal: body of a round", lambda disk: disk.journal("body"), is_vital=True),
+    "journal-last": Part("journal: last round", lambda disk: disk.journal("last"), is_vital=True),
     "payload": Part("payload file", Disk.payload),
     "log-data": Part("log table: data block", lambda disk: disk.log_table("data")),
     "log-index": Part("log table: index", lambda disk: disk.log_table("index")),
@@ -152,12 +151,12 @@ PARTS = {
     "log-footer": Part("log table: footer", lambda disk: disk.log_table("footer")),
     "metadata-log": Part("log table of the metadata", Disk.metadata_table),
     "headers": Part("table of `headers`", Disk.headers_table),
-    "meta": Part("table of `meta`", lambda disk: disk.newest_table("meta", disk.template.topics()), is_vital=True),
+    "meta": Part("table of `meta`", lambda disk: disk.newest_table("meta", []), is_vital=True),
     "state": Part("table of `state`", lambda disk: disk.newest_table("state", ["compacted", "trimmed"])),
     "shares": Part("table of shares", lambda disk: disk.newest_table("default", [])),
     "manifest-length": Part("`MANIFEST`: length of a record", lambda disk: disk.manifest("length"), is_vital=True),
     "manifest-body": Part("`MANIFEST`: body of a record", lambda disk: disk.manifest("body"), is_vital=True),
-    "current": Part("`CURRENT`", lambda disk: disk.small_file("store/CURRENT", disk.template.records), is_vital=True),
+    "current": Part("`CURRENT`", lambda disk: disk.small_file("store/CURRENT"), is_vital=True),
     "options": Part("`OPTIONS`", lambda disk: disk.small_file("store/OPTIONS-*"), is_read=False),
     "mark": Part("`synced.mark`", Disk.mark),
     "identity": Part("identity file", lambda disk: disk.small_file("almadia-broker.properties")),
