@@ -105,7 +105,7 @@ class Cell:
         while True:
             time.sleep(POLL_SECONDS)
             self.supervise()
-            if not has_reader and self.rig.running():
+            if not has_reader and self.rig.running() and self.read("created-1", self.template.records, seconds=2)[0]:
                 has_reader = True
                 for topic in ("small", "large", "compacted"):
                     self.read(topic, self.template.records, seconds=2)

@@ -65,9 +65,11 @@ class Table:
                       "footer": range(len(self.content) - 8, len(self.content))}
         self.family = dict(self.rows(properties))[b"rocksdb.column.family.name"].decode()
         self.blocks = list(self.data_blocks())
+        demand(self.blocks and self.blocks[0].start == 0, f"the index of {path} was not understood")
 
     def row_starts(self, block: range) -> Iterator[io.BytesIO]:
-        restarts, = struct.unpack_from("<I", self.content, block.stop - 4)
+        # The upper bits of this count are flags.
+        restarts, = struct.unpack_from("<H", self.content, block.stop - 4)
         stream = io.BytesIO(self.content)
         stream.seek(block.start)
         while stream.tell() < block.stop - 4 * (restarts + 1):
