@@ -47,6 +47,10 @@ final class DirectReads {
     for (long at = position - skipped; into.hasRemaining(); at += piece.capacity()) {
       int wanted = Math.min(piece.capacity() - skipped, into.remaining());
       if (channel.read(piece.clear(), at) < skipped + wanted) {
+        // A read also ends early before a bad sector.
+        if (at + skipped + wanted <= channel.size()) {
+          throw new IOException("a short read at byte " + at);
+        }
         return false;
       }
       into.put(piece.slice(skipped, wanted));
