@@ -20,8 +20,8 @@
  *   <li>Damage: an entry has one row for all of it, and one for its header. A {@link
  *       dev.almadia.simulation.disk.Flaw} makes either unreadable. A start reads the last entry,
  *       the first header, the headers needed for term runs and commit index, and all entries after
- *       the commit index. Damage there keeps the replica from running. Other damage is found by a
- *       read or by the scrub.
+ *       the commit index. Damage there keeps the replica from running. The real store needs less:
+ *       no committed payload. Other damage is found by a read or by the scrub.
  *   <li>Repair: it is part of a round, so a power loss may bring the damage back.
  *   <li>Corrupt write-ahead log: the store does not open until the disk is wiped.
  *   <li>Wipe: the disk is empty, has a new incarnation and no cluster id.

@@ -140,15 +140,12 @@ final class DamageScripts {
   /** All copies of one piece are damaged. Another one is left on one replica, and must stay. */
   private void leaveNoCopy(KnownPartition partition) {
     List<Integer> all = partition.brokers();
-    List<Integer> up = all.size() == 3 && random.chance(0.5) ? leaveBehind(partition) : all;
+    // After a roll, a replica that was away would hold the same records in another place.
+    boolean lags = all.size() == 3 && !cluster.world().options().rolls() && random.chance(0.6);
+    List<Integer> up = lags ? leaveBehind(partition) : all;
+    emptyCaches(partition);
     List<Piece> pieces = partition.pieces(up.get(0));
     Piece lost = pieces.get(0);
-    // The replica that is away may hold the same records in another place.
-    if (lost.segment() != null) {
-      all.forEach(id -> cluster.broker(id).bringUp());
-      partition.rest();
-    }
-    emptyCaches(partition);
     copies.expectLoss(partition.groupId());
     all.forEach(id -> partition.damage(id, lost));
     up.stream().skip(1).forEach(id -> partition.damage(id, pieces.get(1)));

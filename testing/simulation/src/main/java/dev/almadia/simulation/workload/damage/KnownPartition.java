@@ -101,7 +101,7 @@ final class KnownPartition {
     return Objects.requireNonNull(cluster.broker(broker).disk().find(groupId));
   }
 
-  /** The pieces of an undamaged replica, in random order. No record in them is stored twice. */
+  /** The pieces of an undamaged replica, in random order. No broker has a second copy of one. */
   List<Piece> pieces(int broker) {
     List<Piece> pieces = new ArrayList<>();
     StoredGroup log = log(broker);
@@ -115,12 +115,18 @@ final class KnownPartition {
     }
     for (long index = log.firstIndex(); index <= log.lastIndex(); index++) {
       long next = log.entry(index).nextOffset();
-      if (next > offset && offset >= rolledOffset) {
+      if (next > offset && offset >= rolledOffset && !isCached(index)) {
         add(new Piece(offset, next, null, index), pieces);
       }
       offset = next;
     }
     return pieces;
+  }
+
+  private boolean isCached(long index) {
+    return brokers.stream()
+        .flatMap(id -> Stream.ofNullable(cluster.broker(id).running()))
+        .anyMatch(running -> !running.raft().cached(groupId, index, 1).isEmpty());
   }
 
   private void addBatches(SimSegments files, Segment segment, List<Piece> pieces) {
