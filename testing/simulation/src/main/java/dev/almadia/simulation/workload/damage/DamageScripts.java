@@ -60,7 +60,7 @@ final class DamageScripts {
     } else if (random.chance(0.15)) {
       run("damaged survivor", 3, this::recoverDamaged);
     } else if (!hasRepairs()) {
-      run("lasting damage", random.between(2, 3), this::lastingDamage);
+      run("lasting damage", random.pick(List.of(2, 3, 3)), this::lastingDamage);
     } else if (random.chance(0.5)) {
       run("one copy of each", random.pick(List.of(2, 3, 3)), this::leaveOneCopy);
     } else {
