@@ -3,6 +3,7 @@ package dev.almadia.broker.server;
 
 import dev.almadia.broker.cluster.DiskGuard;
 import dev.almadia.broker.cluster.core.health.Obstacles;
+import dev.almadia.broker.cluster.core.health.RepairHints;
 import dev.almadia.broker.cluster.membership.ClusterBootstrap;
 import dev.almadia.broker.cluster.membership.ClusterMembership;
 import dev.almadia.broker.cluster.membership.DamageReports;
@@ -24,6 +25,7 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.partition.core.repair.DamageTexts;
 import dev.almadia.broker.partition.repair.EntryRepairs;
 import dev.almadia.broker.routing.Loop;
 import dev.almadia.internal.v1.BrokerRegistration;
@@ -329,9 +331,15 @@ final class MembershipLoop implements AutoCloseable {
     List<Integer> voters =
         view == null ? List.of() : PartitionImage.brokersOf(view.config().voters());
     Endpoint told = config.network().internalAdvertise();
+    boolean isAlone = peers.directory().seeds().isEmpty();
+    boolean isBlocked =
+        rebuild.problem() == null && broker.raft().isBlocked(MetadataImage.METADATA_GROUP);
     return new Obstacles.Metadata(
-        rebuild.problem(),
-        rebuild.hint(!peers.directory().seeds().isEmpty()),
+        isBlocked
+            ? "it cannot read "
+                + DamageTexts.of(broker.partitions().damage().ranges(MetadataImage.METADATA_GROUP))
+            : rebuild.problem(),
+        isBlocked ? RepairHints.ofMetadataEntries(isAlone) : rebuild.hint(!isAlone),
         joining != null && joining.isFormerDisk(),
         followsMetadataLeader(),
         joining == null ? 0 : joining.leaderOfOthers(),

@@ -67,7 +67,8 @@ public final class RepairHints {
         + giveUp(placed);
   }
 
-  static String ofMetadataEntries(boolean isAlone) {
+  /** The steps for unreadable entries of the metadata. */
+  public static String ofMetadataEntries(boolean isAlone) {
     return WAIT
         + (isAlone
             ? "; if it stays, stop the broker, and run: " + repair("DIR")
