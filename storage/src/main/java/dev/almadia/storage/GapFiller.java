@@ -7,6 +7,7 @@ import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.core.log.StandIn;
+import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.ReadBuffers;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Puts stand-ins where missing rounds have left a hole in the log of a replica that is alone. The
- * entries behind the hole are then kept, and readers are told of the lost offsets.
+ * entries behind the hole are then kept, and readers are told of the lost offsets. A replica with
+ * peers keeps the hole as damage, which their copies repair.
  */
 public final class GapFiller {
   /** Record offsets that a log skips; the end is exclusive. */
@@ -27,11 +29,12 @@ public final class GapFiller {
   private final Set<Long> groups;
   private final ToLongFunction<Entry> firstOffset;
   private final Map<Long, List<Gap>> gaps = new TreeMap<>();
+  private final List<Damage> holes = new ArrayList<>();
 
   /**
    * Makes a filler for one repair.
    *
-   * @param groups those whose logs may have stand-ins
+   * @param groups those whose logs may have stand-ins or holes
    * @param firstOffset where the records of an entry begin
    */
   public GapFiller(Set<Long> groups, ToLongFunction<Entry> firstOffset) {
@@ -42,6 +45,18 @@ public final class GapFiller {
   /** Lets every log end at its first hole. */
   public static GapFiller none() {
     return new GapFiller(Set.of(), Entry::nextOffset);
+  }
+
+  /** Leaves these entries to the group's other replicas, if its log may have holes. */
+  boolean maybeLeave(long groupId, long fromIndex, long toIndex) {
+    return groups.contains(groupId)
+        && holes.add(
+            new Damage(groupId, fromIndex, toIndex, "its round in the journal was damaged"));
+  }
+
+  /** The entries that are left to other replicas. */
+  public List<Damage> holes() {
+    return List.copyOf(holes);
   }
 
   /** What it has filled in a group's log, ascending. */

@@ -177,10 +177,11 @@ final class GroupSalvage {
       if (groupId == stateGroup && from > 0 && !joins(from, committed, isAlone)) {
         startAtCheckpoint(from);
       }
-      boolean joins = from > 0 && joins(from, committed, isAlone);
+      boolean spans = before != null && !isAlone && maybeSpan(from);
+      boolean joins = spans || (from > 0 && joins(from, committed, isAlone));
       long limit = joins ? written.to() : before == null ? 0 : from > 0 ? from - 1 : Long.MAX_VALUE;
       long trusted = Math.max(start(), Math.min(committed, from > 0 ? from - 1 : committed));
-      long end = lastWithoutHole(trusted, limit);
+      long end = lastWithoutHole(spans ? from : trusted, limit);
       if (!joins && before != null && start() <= before.commitIndex()) {
         meta = with(meta, meta.commitIndex(), before.configs());
       }
@@ -206,6 +207,26 @@ final class GroupSalvage {
       return last != null
           && next != null
           && (isAlone || last.index() <= committed || last.term() == next.term());
+    }
+
+    /**
+     * Keeps a committed hole before this index. Entries of one term on both sides come from one
+     * leader, so they prove each other and the term between them.
+     */
+    private boolean maybeSpan(long index) {
+      long last = index - 1;
+      while (last > start() && header(last) == null) {
+        last--;
+      }
+      if (last <= start() || last == index - 1 || meta.commitIndex() < index) {
+        return false;
+      }
+      EntryHeader previous = header(last);
+      EntryHeader next = header(index);
+      return previous != null
+          && next != null
+          && previous.term() == next.term()
+          && filler.maybeLeave(groupId, last + 1, index - 1);
     }
 
     private long lastWithoutHole(long trusted, long limit) {

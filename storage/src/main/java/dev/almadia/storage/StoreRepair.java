@@ -25,6 +25,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -51,6 +52,7 @@ public final class StoreRepair implements AutoCloseable {
   private final JournalScan journal;
   private final JournalSalvage rounds;
   private final GroupSalvage mending;
+  private final GapFiller filler;
   private final JournalFile lastFile;
   private final RepairWriter writer;
   private final long stateGroup;
@@ -120,6 +122,7 @@ public final class StoreRepair implements AutoCloseable {
             new PayloadPlacer(directory, files, options),
             Recovery.incarnationOf(directory),
             new JournalPlace(lastFile.number(), 0));
+    this.filler = order.filler();
     this.mending = new GroupSalvage(files, writer, stateGroup, order.filler());
     this.rounds = new JournalSalvage(files, writer, mending);
   }
@@ -363,6 +366,7 @@ public final class StoreRepair implements AutoCloseable {
         writer.remove(groupId);
       }
       directory.setRepaired();
+      noteHoles();
       prepare.run();
       SafeFiles.createPrivateDirectory(lastFile.folder());
       Files.createFile(lastFile.path());
@@ -376,6 +380,17 @@ public final class StoreRepair implements AutoCloseable {
       throw new StoreException(
           Reason.IO, "the repair is unfinished: " + e + "; fix that, and run it again", e);
     }
+  }
+
+  /** A recovery must know the holes before it chooses a log. They belong to no table file. */
+  private void noteHoles() {
+    DamagedTables.keepHoles(
+        directory,
+        Stream.concat(
+                DamagedTables.holes(directory).stream(),
+                filler.holes().stream().map(entries -> new Hole(0, -1, entries)))
+            .distinct()
+            .toList());
   }
 
   @Override

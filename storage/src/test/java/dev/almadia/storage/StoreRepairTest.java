@@ -16,6 +16,7 @@ import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.NewReplica;
+import dev.almadia.raft.store.Repair;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.raft.store.WriteRound;
 import java.io.IOException;
@@ -89,6 +90,15 @@ class StoreRepairTest {
       }
     }
     return logs;
+  }
+
+  private static void commit(Path root, GapFiller filler) {
+    try (DataDirectory directory = DataDirectory.openExisting(root);
+        StoreRepair repair =
+            StoreRepair.open(
+                directory, OPTIONS, new StoreRepair.Order(STATE_GROUP, null, false, filler))) {
+      repair.commit(() -> {});
+    }
   }
 
   private static long lastIndex(RestoredLog log) {
@@ -169,21 +179,40 @@ class StoreRepairTest {
                 synced(create(1, ALONE), create(2)),
                 synced(add(1, 1, 1, 3, 0), add(2, 1, 1, 3, 0)),
                 synced(add(1, 1, 4, 5, 3), add(2, 1, 4, 5, 3)),
-                synced(add(1, 2, 6, 9, 4), add(2, 1, 6, 9, 8)),
+                synced(add(1, 2, 6, 9, 4), add(2, 1, 6, 9, 3)),
                 synced(save(1, 4, 0))),
             2);
     GapFiller filler = new GapFiller(Set.of(1L, 2L), entry -> entry.nextOffset() - 1);
 
-    try (DataDirectory directory = DataDirectory.openExisting(root);
-        StoreRepair repair =
-            StoreRepair.open(
-                directory, OPTIONS, new StoreRepair.Order(STATE_GROUP, null, false, filler))) {
-      repair.commit(() -> {});
-    }
+    commit(root, filler);
 
     assertThat(filler.gaps(1)).containsExactly(new GapFiller.Gap(3, 5));
     assertThat(restore(root).values().stream().map(StoreRepairTest::lastIndex))
         .containsExactly(9L, 3L);
+  }
+
+  @Test
+  void aCommittedHoleWithinOneTermIsLeftToTheOtherReplicas() {
+    Path root =
+        damage(
+            List.of(
+                synced(create(1), create(2)),
+                synced(add(1, 1, 1, 3, 0), add(2, 1, 1, 3, 0)),
+                synced(add(1, 1, 4, 5, 3), add(2, 1, 4, 5, 3)),
+                synced(add(1, 1, 6, 9, 8), add(2, 2, 6, 9, 8))),
+            2);
+    commit(root, new GapFiller(Set.of(1L, 2L), Entry::nextOffset));
+
+    try (DataDirectory directory = DataDirectory.openExisting(root);
+        RepairingLogStore store = RepairingLogStore.open(directory, OPTIONS)) {
+      assertThat(store.restore())
+          .extracting(group -> lastIndex(group.log()))
+          .containsExactly(9L, 3L);
+      assertThat(store.takeDamage()).anyMatch(hole -> hole.fromIndex() == 4 && hole.toIndex() == 5);
+      store.write(
+          new WriteRound(0, List.of(), true, List.of(new Repair(1, 1, entries(1, 1, 4, 5, 50)))));
+      assertThat(store.read(1, 1, 9, Long.MAX_VALUE)).hasSize(9);
+    }
   }
 
   @Test

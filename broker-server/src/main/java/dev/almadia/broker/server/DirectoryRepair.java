@@ -64,12 +64,12 @@ public final class DirectoryRepair implements AutoCloseable {
    */
   public static DirectoryRepair open(Path path, boolean isTrial) {
     DirectoryRepair first = open(path, isTrial, GapFiller.none());
-    // Only the salvaged metadata tells the feature level, and which replicas are alone.
+    // Only the salvaged metadata tells the feature level.
     Set<Long> cut =
         first.plan.replicas().stream()
             .filter(
                 one ->
-                    one.outcome() == Outcome.GOES_ON && !one.isMetadata() && one.lostEntries() > 0)
+                    one.outcome() != Outcome.REMOVED && !one.isMetadata() && one.lostEntries() > 0)
             .map(RepairPlan.Replica::raftGroupId)
             .collect(Collectors.toSet());
     if (cut.isEmpty() || !first.takesStandIns) {
@@ -267,7 +267,11 @@ public final class DirectoryRepair implements AutoCloseable {
         outcome,
         endOffset,
         group.formerEndOffset() - endOffset,
-        group.lostEntries(),
+        group.lostEntries()
+            + filler.holes().stream()
+                .filter(hole -> hole.groupId() == raftGroupId)
+                .mapToLong(hole -> hole.toIndex() - hole.fromIndex() + 1)
+                .sum(),
         placed != null && TopicCompaction.isOn(placed.topic().config()),
         filler.gaps(raftGroupId));
   }
