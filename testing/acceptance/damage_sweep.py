@@ -74,7 +74,7 @@ class Sweep:
                     rig.close()
 
     def work(self) -> None:
-        rig = None
+        rig: Rig | None = None
         while cell := next(self.cells, None):
             if not rig or rig.process.poll() is not None:
                 rig = Rig(self.directory, self.directory / f"rig-{CELLS.index(cell)}")

@@ -18,6 +18,7 @@ FLIPPED_BIT = 0x40
 OPERATOR_SECONDS = 2
 COMMANDS_MAX = 12
 POLL_SECONDS = 0.4
+PASSING_POLLS = 3
 
 
 @dataclasses.dataclass(frozen=True)
@@ -101,7 +102,7 @@ class Cell:
 
     def meet_damage(self) -> bool:
         """Waits until each broker has refused to start or has scrubbed its disk. Returns whether they have read the damaged bytes."""
-        end, has_reader = time.monotonic() + self.patience_seconds, False
+        end, has_reader, waiting_polls = time.monotonic() + self.patience_seconds, False, 0
         while True:
             time.sleep(POLL_SECONDS)
             self.supervise()
@@ -112,7 +113,9 @@ class Cell:
             # The scrub saves its note at the end of a pass.
             is_done = all(each in self.refusals or (self.rig.data / f"{each}/almadia-scrub.note").exists() for each in self.rig.ids)
             was_read = self.rig.sectors.were_read()
-            if is_done and (was_read or not self.part.is_read):
+            # A start repeats failed reads for a minute, and here for a few seconds. A passing fault ends within that time.
+            waiting_polls += was_read and self.fault == "passing" and "starting" in map(self.rig.state, self.rig.ids)
+            if (is_done and (was_read or not self.part.is_read)) or waiting_polls > PASSING_POLLS:
                 return was_read
             demand(time.monotonic() < end, "the scrub completes no pass" if was_read else "no broker has read the damaged bytes")
 
