@@ -114,7 +114,7 @@ def main() -> int:
     parser.add_argument("--resume", action="store_true", help="leave out the cells that passed when they last ran")
     parser.add_argument("--sample", type=int, metavar="N", help="run only N of the cells")
     parser.add_argument("--seed", type=int, help="draws the sample; default: a fresh one")
-    parser.add_argument("--jobs", type=int, default=6, help="cells that run at once, each in a JVM of its own")
+    parser.add_argument("--jobs", type=int, default=8, help="cells that run at once, each in a JVM of its own")
     parser.add_argument("--patience", type=float, default=90, metavar="SECONDS", help="how long a cluster may take to heal")
     parser.add_argument("--write-page", action="store_true", help="write the last results of all cells into the page")
     args = parser.parse_args()
