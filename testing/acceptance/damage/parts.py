@@ -80,7 +80,11 @@ class Disk:
     def log_table(self, part: str) -> Hit:
         record = self.record("small")
         table = formats.Table(self.file("store/*.sst", record.mark))
-        return self.hit_blocks(table.path, middle({**table.parts, "data": self.places(table.path)[record]}[part]), table.blocks)
+        hit = self.hit_blocks(table.path, middle({**table.parts, "data": self.places(table.path)[record]}[part]), table.blocks)
+        if part in table.parts:
+            # RocksDB reads a file from its end, so a damaged footer in the same page would hide this part.
+            hit.span = range(hit.span.start, min(hit.span.stop, table.parts[part].stop))
+        return hit
 
     def tables(self, family: str) -> list[formats.Table]:
         tables = [table for table in map(formats.Table, sorted(self.directory.glob("store/*.sst"))) if table.family == family]
