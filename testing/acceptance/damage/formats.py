@@ -60,8 +60,10 @@ class Table:
         footer = io.BytesIO(self.content[1 - self.FOOTER_BYTES:])
         metaindex, index = handle(footer), handle(footer)
         properties = handle(io.BytesIO(dict(self.rows(metaindex))[b"rocksdb.properties"]))
-        # Most of the footer is padding, so its magic number stands for it.
+        # The footer has the handles of two blocks, then padding, and a magic number.
+        footer_start = len(self.content) - self.FOOTER_BYTES
         self.parts = {"index": index, "properties": properties, "metaindex": metaindex,
+                      "handles": range(footer_start, footer_start + 1 + footer.tell()),
                       "footer": range(len(self.content) - 8, len(self.content))}
         self.family = dict(self.rows(properties))[b"rocksdb.column.family.name"].decode()
         self.blocks = list(self.data_blocks())
