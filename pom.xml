@@ -51,8 +51,8 @@
     <netty.version>4.2.18.Final</netty.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <zstd.version>1.5.7-25</zstd.version>
-    <!-- This fork is maintained; org.lz4 is not, and has known holes. -->
     <hash4j.version>0.25.0</hash4j.version>
+    <!-- This fork is maintained; org.lz4 is not, and has known holes. -->
     <lz4.version>1.13.0</lz4.version>
     <!-- The Kafka port serves every stable version that this release knows, and uses classes that are not its public API. -->
     <kafka.version>4.4.0</kafka.version>

@@ -67,6 +67,7 @@ public final class SimBroker implements BrokerWatch {
   private static final String HELD = "almadia.produce.held.bytes";
   private static final long SCRUB_INTERVAL_MILLIS = 20_000;
   private static final String OLDEST_KAFKA = "almadia.transaction.oldest.kafka.seconds";
+  private static final String REPAIRED = "almadia.repaired.entries";
 
   private final SimWorld world;
   private final int id;
@@ -266,7 +267,8 @@ public final class SimBroker implements BrokerWatch {
     SimpleMeterRegistry kept = new SimpleMeterRegistry();
     kept.config()
         .meterFilter(
-            MeterFilter.denyUnless(meter -> Set.of(HELD, OLDEST_KAFKA).contains(meter.getName())));
+            MeterFilter.denyUnless(
+                meter -> Set.of(HELD, OLDEST_KAFKA, REPAIRED).contains(meter.getName())));
     return kept;
   }
 
