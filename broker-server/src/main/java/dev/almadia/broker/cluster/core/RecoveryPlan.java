@@ -196,17 +196,18 @@ public record RecoveryPlan(LostDisks disks, List<RaftGroupRecovery> raftGroups, 
         .orElse(0);
   }
 
-  /** A confirmation token that is valid only for these disks, survivors and log ends. */
+  /** A confirmation token that is valid only for these disks, replicas and log ends. */
   private static String confirm(LostDisks disks, List<RaftGroupRecovery> raftGroups) {
     StringBuilder all = new StringBuilder().append(disks.down()).append(disks.image().disks());
     for (RaftGroupRecovery one : raftGroups) {
       all.append('|').append(one.raftGroupId()).append(one.action());
-      all.append(one.voters()).append(one.unusable());
+      // A repair may change which of two equal logs is chosen. That changes no loss.
+      one.candidates().forEach(each -> all.append(each.replicaId()).append(each.isUsable()));
+      all.append(one.unusable());
       one.replaced().forEach(log -> all.append(log.getToIndex()).append(','));
       RecoveryCandidate survivor = one.survivor();
       if (survivor != null) {
-        all.append(survivor.replicaId())
-            .append('/')
+        all.append('/')
             .append(survivor.report().getLastTerm())
             .append('/')
             .append(survivor.report().getLastIndex());

@@ -41,11 +41,13 @@ class LastCopiesTest {
   private static final int WITH_REPAIRS = Feature.ENTRY_REPAIRS.level();
   private static final int WITHOUT_REPAIRS = WITH_REPAIRS - 1;
 
+  /** A broker would repair a cached entry from its own memory. */
+  private static final BrokerLimits WITHOUT_CACHE =
+      new BrokerLimits(4, 1 << 16, 1 << 16, 0, 0, 4, 10_000, 100, 1 << 20, 1 << 20);
+
   private final SimCluster cluster =
       new SimCluster(
-          new SimRandom(1),
-          new ClusterOptions(3, 1, BrokerLimits.usual(), 200, 20, false, 0, 0),
-          null);
+          new SimRandom(1), new ClusterOptions(3, 1, WITHOUT_CACHE, 200, 20, false, 0, 0), null);
 
   @Test
   void lastingDamageIsRebuiltOnlyFromAReplicaThatHasReadEverything() {
@@ -96,9 +98,10 @@ class LastCopiesTest {
   @Test
   void lastingDamageOfTheMetadataIsRebuilt() {
     start(WITHOUT_REPAIRS, 1);
-    disk(1).damagePayload(MetadataImage.METADATA_GROUP, 2, Flaw.WRONG_BYTES);
+    long index = raft(1).view(MetadataImage.METADATA_GROUP).firstIndex();
+    disk(1).damagePayload(MetadataImage.METADATA_GROUP, index, Flaw.WRONG_BYTES);
 
-    await(() -> cluster.broker(1).diskReplica(MetadataImage.METADATA_GROUP) > 1);
+    awaitWithRestarts(() -> cluster.broker(1).diskReplica(MetadataImage.METADATA_GROUP) > 1);
     SimClusterTest.rests(cluster);
     assertThat(raft(1).view(GROUP).highWatermark()).isEqualTo(30);
   }
@@ -140,14 +143,14 @@ class LastCopiesTest {
 
     RecoverPlan plan = recover(3, 1, 2);
 
-    assertThat(plan.getSurvivorBrokerId()).isEqualTo(1);
+    assertThat(plan.getSurvivorBrokerId()).as("%s", plan).isEqualTo(1);
     assertThat(plan.getCandidatesList())
         .extracting(RecoverCandidate::getState, RecoverCandidate::getEndOffset)
         .containsExactly(
             tuple(CandidateState.CANDIDATE_STATE_REPAIRED, 40L),
             tuple(CandidateState.CANDIDATE_STATE_REPAIRED, 40L),
             tuple(CandidateState.CANDIDATE_STATE_INTACT, 30L));
-    await(() -> isRebuilt(2));
+    awaitWithRestarts(() -> isRebuilt(2));
     SimClusterTest.rests(cluster);
     assertThat(raft(2).view(GROUP).highWatermark()).isEqualTo(40);
   }
@@ -282,9 +285,20 @@ class LastCopiesTest {
     return Futures.getUnchecked(call);
   }
 
+  /** A broker ends before it rebuilds its replica of the metadata. */
+  private void awaitWithRestarts(BooleanSupplier holds) {
+    await(
+        () -> {
+          cluster.brokers().stream().filter(broker -> !broker.isUp()).forEach(SimBroker::start);
+          return holds.getAsBoolean() && cluster.image().metadataGroup().isSettled();
+        });
+  }
+
   private void await(BooleanSupplier holds) {
     boolean held = cluster.runUntil(120_000, holds);
     assertThat(cluster.world().violations().first()).isNull();
-    assertThat(held).isTrue();
+    assertThat(held)
+        .as(() -> cluster.brokers().stream().map(SimBroker::views).toList() + " " + partition())
+        .isTrue();
   }
 }
