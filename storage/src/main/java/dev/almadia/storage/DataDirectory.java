@@ -332,8 +332,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * The note stored under this name; null if none. An unreadable one is empty, so that its reader
-   * treats it as damaged.
+   * The note stored under this name; null if none. An unreadable one is a single zero byte, so that
+   * its reader treats it as damaged.
    *
    * @param name lower-case letters
    */
@@ -346,7 +346,7 @@ public final class DataDirectory implements AutoCloseable {
       FileContent content = FileContent.of(file);
       if (!content.isWhole()) {
         LOG.warn("the device cannot read {}: check the disk", file);
-        return new byte[0];
+        return new byte[1];
       }
       return content.toArray();
     } catch (IOException e) {

@@ -100,6 +100,16 @@ class SecurityStateTest {
   }
 
   @Test
+  void aLostListOfRefusedCertificatesDoesNotCountAsEmpty() throws Exception {
+    directory.keepNote("refused", new byte[0]);
+    assertThat(start(Map.of("certs", "c")).peerPolicy().refused()).isEmpty();
+
+    directory.keepNote("refused", new byte[1]);
+    assertThatThrownBy(() -> start(Map.of("certs", "c")))
+        .hasMessageContaining("almadia-refused.note");
+  }
+
+  @Test
   void aBrokerBeyondLoopbackIsOpenUnlessEnforcedOrMeantToBe() throws Exception {
     assertThat(start(Map.of("http-listen", "0.0.0.0:9402")).isOpenToNetwork()).isFalse();
     assertThat(start(Map.of("listen", "broker.test:9400")).isOpenToNetwork()).isTrue();

@@ -40,7 +40,7 @@ public final class RepairNote {
   public RepairNote(BrokerIdentity identity) {
     this.identity = identity;
     byte[] stored = identity.note(NAME);
-    if (stored != null && stored.length == 0) {
+    if (stored != null && stored.length <= 1) {
       String what = "almadia-repair.note is damaged: it is empty, or the device cannot read it";
       throw new StoreException(StoreException.Reason.CORRUPT, what, new IOException(what));
     }

@@ -78,7 +78,10 @@ public final class SecurityState {
     }
   }
 
-  /** Refuses to start a broker of a secured cluster without certificates. */
+  /**
+   * Refuses to start a broker of a secured cluster without certificates, and one that could let a
+   * refused certificate in.
+   */
   public static void checkStart(BrokerConfig config, BrokerIdentity identity)
       throws StartupException {
     if (identity.hasEntered()
@@ -88,6 +91,12 @@ public final class SecurityState {
           "data directory "
               + config.data()
               + " belongs to a cluster that enforces security: set certs to this broker's certificates");
+    }
+    byte[] note = identity.note(REFUSED_NOTE);
+    if (note != null && !new String(note, StandardCharsets.US_ASCII).matches("[\\p{Print}\\n]*")) {
+      throw new StartupException(
+          config.data().resolve("almadia-refused.note")
+              + " lists the refused certificates, and is damaged or unreadable: replace it by another broker's copy, or delete it if there is no other broker");
     }
   }
 
