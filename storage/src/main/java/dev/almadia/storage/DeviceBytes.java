@@ -68,10 +68,18 @@ final class DeviceBytes {
     }
   }
 
+  private boolean fillFromAnywhere(long position, ByteBuffer into) throws IOException {
+    try {
+      return DirectReads.fill(path, position, into);
+    } catch (IOException e) {
+      return DirectReads.fillCached(path, position, into);
+    }
+  }
+
   private int fill(ByteBuffer into, long at) throws IOException {
     int bytes = into.remaining();
     try {
-      boolean isWhole = DirectReads.fill(path, windowAt + at, into);
+      boolean isWhole = fillFromAnywhere(windowAt + at, into);
       into.position(into.limit());
       return isWhole ? bytes : -1;
     } catch (FileSystemException e) {

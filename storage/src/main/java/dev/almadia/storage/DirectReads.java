@@ -12,6 +12,9 @@ import java.nio.file.StandardOpenOption;
 final class DirectReads {
   private static final int PIECE_BYTES = 512 << 10;
 
+  /** Java gives no error number. In another language, the page cache gets a try. */
+  private static final String DEVICE_ERROR = "Input/output error";
+
   /**
    * Aligned memory for each thread that reads. Java 17 would make its own for a heap buffer, and
    * then fail to free it in the thread's later reads.
@@ -26,14 +29,27 @@ final class DirectReads {
 
   /** Fills the buffer, whose position stays. Returns false if the file ends earlier. */
   static boolean fill(Path file, long position, ByteBuffer into) throws IOException {
-    try (FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.READ, ExtendedOpenOption.DIRECT)) {
-      return fillInPages(channel, position, into.slice());
+    FileChannel direct;
+    try {
+      direct = FileChannel.open(file, StandardOpenOption.READ, ExtendedOpenOption.DIRECT);
     } catch (IOException | UnsupportedOperationException e) {
-      // An error of the device comes again here.
-      try (FileChannel channel = FileChannel.open(file)) {
-        return KeptFiles.fill(channel, position, into.slice());
+      return fillCached(file, position, into);
+    }
+    try (direct) {
+      return fillInPages(direct, position, into.slice());
+    } catch (IOException e) {
+      // The page cache would hide a bad sector. But a file system may also refuse the kind of read.
+      if (String.valueOf(e.getMessage()).contains(DEVICE_ERROR)) {
+        throw e;
       }
+      return fillCached(file, position, into);
+    }
+  }
+
+  /** The same through the page cache, which may still have what the device has lost. */
+  static boolean fillCached(Path file, long position, ByteBuffer into) throws IOException {
+    try (FileChannel channel = FileChannel.open(file)) {
+      return KeptFiles.fill(channel, position, into.slice());
     }
   }
 

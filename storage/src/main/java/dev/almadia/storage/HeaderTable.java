@@ -72,11 +72,7 @@ final class HeaderTable implements AutoCloseable {
       failure = e;
     }
     try {
-      byte[] key = Keys.entry(groupId, index);
-      byte[] derived =
-          StoreErrors.isDamage(failure)
-              ? HeaderCodec.derive(key, files.get(files.logOf(groupId), key))
-              : null;
+      byte[] derived = StoreErrors.isDamage(failure) ? derive(files, groupId, index) : null;
       if (derived != null) {
         return decode(derived, groupId, index);
       }
@@ -84,6 +80,18 @@ final class HeaderTable implements AutoCloseable {
       failure.addSuppressed(e);
     }
     throw failure;
+  }
+
+  /**
+   * The header that an entry's row gives; null if none. A row in a hole may be that of a replaced
+   * entry.
+   */
+  static byte @Nullable [] derive(RocksFiles files, long groupId, long index)
+      throws RocksDBException {
+    byte[] key = Keys.entry(groupId, index);
+    return files.holeAt(groupId, index) == null
+        ? HeaderCodec.derive(key, files.get(files.logOf(groupId), key))
+        : null;
   }
 
   /** Looks up one header; null if there is none. */

@@ -63,6 +63,9 @@ final class LostHeaders {
       readRounds(new JournalFile(files.journalFolder(), file));
     }
     wanted.values().removeIf(Set::isEmpty);
+    if (!wanted.isEmpty() && gaps.stream().anyMatch(gap -> gap.unreadPosition() >= 0)) {
+      throw new TableMender.Obstacle("it has headers without a copy, and its read error may pass");
+    }
     for (Map.Entry<Long, GroupMeta> group : groups.entrySet()) {
       long groupId = group.getKey();
       for (long index : wanted.getOrDefault(groupId, new TreeSet<>())) {
@@ -107,8 +110,11 @@ final class LostHeaders {
       if (rows.maybeRenew(key)) {
         exists = index == meta.commitIndex() || files.get(RocksFiles.HEADERS, key) != null;
       } else if (!maybeDerive(key)) {
-        exists = index == meta.commitIndex() || sharesOf(groupId, index).findAny().isPresent();
-        if (exists || files.holeAt(groupId, index) != null) {
+        exists =
+            index == meta.commitIndex()
+                || sharesOf(groupId, index).findAny().isPresent()
+                || files.holeAt(groupId, index) != null;
+        if (exists) {
           want(groupId, index);
         }
       }
@@ -137,7 +143,7 @@ final class LostHeaders {
   }
 
   private boolean maybeDerive(byte[] key) throws RocksDBException {
-    byte[] header = HeaderCodec.derive(key, files.get(files.logOf(Keys.groupOfEntry(key)), key));
+    byte[] header = HeaderTable.derive(files, Keys.groupOfEntry(key), Keys.indexOfEntry(key));
     if (header != null) {
       rows.put(key, header);
     }

@@ -103,8 +103,12 @@ final class LostRows {
       lastIndex = meta.destroyed() ? 0 : Math.max(meta.commitIndex(), headers.lastIndex());
       rows.hideAfter(groupId, lastIndex);
     } catch (StoreException e) {
+      if (!gaps.isEmpty()) {
+        // Only the headers can tell the lost entries from those that they had replaced.
+        throw e;
+      }
       // Its headers will be derived from these rows.
-      lastIndex = Long.MAX_VALUE - 1;
+      return;
     }
     for (TableFile.Gap gap : gaps) {
       long fromIndex = Math.max(gap.fromIndex(groupId), meta.prev().index() + 1);

@@ -25,6 +25,9 @@ final class MendedRows implements AutoCloseable {
   private final WriteOptions writing = new WriteOptions().setDisableWAL(true);
   private long unflushedBytes;
 
+  /** The file at which a look-up fails if the error names none; 0 until that happens. */
+  private long firstUnopened;
+
   MendedRows(RocksFiles files, long table, int family, StoreOptions options) {
     this.files = files;
     this.table = table;
@@ -39,13 +42,34 @@ final class MendedRows implements AutoCloseable {
    */
   boolean isBlocked(byte[] key) throws RocksDBException {
     try {
-      byte[] unused = files.get(family, key);
+      byte[] unused = get(key);
       return false;
     } catch (RocksDBException e) {
-      if (StoreErrors.damagedTable(e) != table) {
-        throw e;
-      }
+      checkBlocked(e);
       return true;
+    }
+  }
+
+  /** Uses the block cache, because the next key is mostly in the same block. */
+  private byte @Nullable [] get(byte[] key) throws RocksDBException {
+    return files.db().get(files.family(family), key);
+  }
+
+  private void checkBlocked(RocksDBException failure) throws RocksDBException {
+    long number = StoreErrors.damagedTable(failure);
+    if (number == StoreErrors.UNNAMED && firstUnopened == 0) {
+      // RocksDB lists a family's files in the order of a look-up.
+      firstUnopened =
+          TableBounds.damaged(
+                  files.db().getLiveFilesMetaData().stream()
+                      .filter(one -> files.familyOf(one) == family)
+                      .map(RocksFiles::pathOf))
+              .stream()
+              .findFirst()
+              .orElse(number);
+    }
+    if ((number == StoreErrors.UNNAMED ? firstUnopened : number) != table) {
+      throw failure;
     }
   }
 
@@ -61,10 +85,14 @@ final class MendedRows implements AutoCloseable {
    * what the scan could not, from the page cache or after a read error has passed.
    */
   boolean maybeRenew(byte[] key) throws RocksDBException {
-    if (isBlocked(key)) {
+    byte[] row;
+    try {
+      row = get(key);
+    } catch (RocksDBException e) {
+      checkBlocked(e);
       return false;
     }
-    put(key, files.get(family, key));
+    put(key, row);
     return true;
   }
 

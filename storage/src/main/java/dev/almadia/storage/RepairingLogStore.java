@@ -16,6 +16,7 @@ import dev.almadia.raft.store.StoreException.Reason;
 import dev.almadia.raft.store.StoreSpace;
 import dev.almadia.raft.store.WriteRound;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -83,12 +84,28 @@ public final class RepairingLogStore implements LogStore {
         if (number == 0) {
           throw e;
         }
-        if (!tried.add(number)) {
-          throw new StoreException(Reason.CORRUPT, String.valueOf(e.getMessage()), e);
+        List<Long> numbers =
+            number == StoreErrors.UNNAMED ? findDamaged(directory) : List.of(number);
+        if (!tried.addAll(numbers)) {
+          // The cause tells that a failed read may pass.
+          String what = String.valueOf(e.getMessage());
+          throw new StoreException(
+              Reason.CORRUPT, what, what.contains("While pread") ? new IOException(what, e) : e);
         }
-        tell(number, e);
-        DamagedTables.keep(directory, number, DamagedTable.UNKNOWN);
+        for (long damaged : numbers) {
+          tell(damaged, e);
+          DamagedTables.keep(directory, damaged, DamagedTable.UNKNOWN);
+        }
       }
+    }
+  }
+
+  private static List<Long> findDamaged(DataDirectory directory) {
+    Path folder = Recovery.storeOf(directory);
+    try {
+      return TableBounds.damaged(Manifest.tableFiles(folder).values().stream());
+    } catch (IOException e) {
+      throw new StoreException(Reason.IO, "cannot list " + folder + ": " + e, e);
     }
   }
 
@@ -114,13 +131,14 @@ public final class RepairingLogStore implements LogStore {
     } catch (StoreException e) {
       long number = StoreErrors.damagedTable(e);
       // A new file that fails its check is a failed write.
-      if (number == 0
-          || !present.whileOpen(() -> present.files().tables().containsKey(number))
-          || DamagedTable.isIn(present.files().damagedTables(), number)) {
+      List<Long> numbers =
+          number == 0 ? List.of() : present.whileOpen(() -> present.files().tablesBehind(number));
+      if (numbers.stream()
+          .allMatch(one -> DamagedTable.isIn(present.files().damagedTables(), one))) {
         throw e;
       }
-      tell(number, e);
-      watch.due().add(number);
+      numbers.forEach(one -> tell(one, e));
+      watch.due().addAll(numbers);
       mend();
       if (present.isRefused()) {
         // Reopening has written the round that RocksDB refused.

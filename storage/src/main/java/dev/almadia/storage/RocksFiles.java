@@ -369,6 +369,18 @@ final class RocksFiles implements AutoCloseable {
     return tables;
   }
 
+  /**
+   * The files that a result of {@link StoreErrors#damagedTable} stands for, as far as RocksDB has
+   * them.
+   */
+  List<Long> tablesBehind(long number) {
+    List<Long> found =
+        number == StoreErrors.UNNAMED
+            ? TableBounds.damaged(tables().values().stream().map(RocksFiles::pathOf))
+            : List.of(number);
+    return found.stream().filter(tables()::containsKey).toList();
+  }
+
   int familyOf(LiveFileMetaData table) {
     return numberOf(table.columnFamilyName());
   }

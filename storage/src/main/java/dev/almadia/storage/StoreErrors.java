@@ -11,6 +11,12 @@ import org.rocksdb.Status;
 
 /** Maps RocksDB's errors to store exceptions, and tells damage from other failures (A17). */
 final class StoreErrors {
+  /**
+   * Instead of a table file's number. RocksDB parses a file's last blocks before it checks them,
+   * and names no file if that fails. {@link TableBounds#damaged} finds it.
+   */
+  static final long UNNAMED = -1;
+
   private static final Pattern TABLE = Pattern.compile("(\\d+)\\.sst");
 
   /** RocksDB names the call that failed. */
@@ -53,17 +59,16 @@ final class StoreErrors {
   }
 
   /**
-   * The number of the table file whose damage has caused a failure; 0 for a failed write or sync,
-   * and all else.
+   * The number of the table file whose damage has caused a failure, or {@link #UNNAMED}; 0 for a
+   * failed write or sync, and all else.
    */
   static long damagedTable(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String said = String.valueOf(cause.getMessage());
       Matcher name = TABLE.matcher(said);
       if (cause instanceof RocksDBException refusal
-          && name.find()
           && (has(refusal, Status.Code.Corruption) || FAILED_READ.matcher(said).find())) {
-        return Long.parseLong(name.group(1));
+        return name.find() ? Long.parseLong(name.group(1)) : UNNAMED;
       }
     }
     return 0;

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
@@ -43,6 +45,24 @@ final class TableBounds {
       return null;
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       return null;
+    }
+  }
+
+  /** The files that RocksDB cannot open, in the given order. It reads the end of each one. */
+  static List<Long> damaged(Stream<Path> files) {
+    return files
+        .filter(TableBounds::isDamaged)
+        .map(file -> DamagedTable.numberOf(file.getFileName().toString()))
+        .toList();
+  }
+
+  private static boolean isDamaged(Path file) {
+    try {
+      return read(file, 0) == null;
+    } catch (NoSuchFileException e) {
+      return true;
+    } catch (IOException e) {
+      throw new StoreException(Reason.IO, "cannot read " + file + ": " + e, e);
     }
   }
 

@@ -94,7 +94,10 @@ final class TableMender {
         if (other == 0) {
           throw e;
         }
-        return begun.contains(other) ? leave(files, number, e) : other;
+        return files.tablesBehind(other).stream()
+            .filter(one -> !begun.contains(one))
+            .findFirst()
+            .orElseGet(() -> leave(files, number, e));
       }
     }
     DamagedTables.keepHoles(directory, holes);

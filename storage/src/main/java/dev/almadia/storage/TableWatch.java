@@ -28,12 +28,19 @@ final class TableWatch {
    */
   private static final long RETRY_LOOKS = 10;
 
+  private static final long PATIENCE_LOOKS = 120;
+
   private record Retry(long atLook, long pauseLooks) {}
 
   private final DataDirectory directory;
   private final Set<Long> due = new ConcurrentSkipListSet<>();
   private final Map<Long, Retry> retries = new HashMap<>();
   private long looks;
+
+  /** A search reads all files, so one that found nothing new is not repeated soon. */
+  private long nextSearchLook;
+
+  private long outageLooks;
 
   TableWatch(DataDirectory directory) {
     this.directory = directory;
@@ -91,15 +98,20 @@ final class TableWatch {
 
   void lookAtTables(RocksFiles files) {
     Map<Long, String> suspects = files.damage().takeTables();
+    String unnamed = suspects.remove(StoreErrors.UNNAMED);
+    if (unnamed != null && looks >= nextSearchLook) {
+      List<Long> found = files.tablesBehind(StoreErrors.UNNAMED);
+      found.forEach(number -> suspects.put(number, unnamed));
+      nextSearchLook = retries.keySet().containsAll(found) ? looks + PATIENCE_LOOKS : 0;
+    }
     if (!suspects.isEmpty()) {
       suspects.keySet().retainAll(files.tables().keySet());
     }
     files
         .damagedTables()
         .forEach(table -> suspects.putIfAbsent(table.number(), "it is not mended yet"));
-    // The store would not open again while the whole device refuses reads.
-    if (suspects.isEmpty()
-        || !DeviceBytes.isReadable(Recovery.storeOf(directory).resolve("CURRENT"), 0)) {
+    outageLooks = suspects.isEmpty() ? 0 : outageLooks;
+    if (suspects.isEmpty() || waitsForDevice(files)) {
       suspects.forEach(files.damage()::suspect);
       return;
     }
@@ -109,6 +121,26 @@ final class TableWatch {
             LOG.error("table file {} is damaged: {}", DamagedTable.nameOf(number), cause);
           }
         });
+  }
+
+  /**
+   * The store would not open again while the whole device refuses reads. It may not either while
+   * several files without entries do, so a running store gives that time to pass.
+   */
+  private boolean waitsForDevice(RocksFiles files) {
+    if (!DeviceBytes.isReadable(Recovery.storeOf(directory).resolve("CURRENT"), 0)) {
+      return true;
+    }
+    return looks > 0
+        && outageLooks++ < PATIENCE_LOOKS
+        && files.tables().values().stream()
+                .filter(
+                    table -> !RocksFiles.isLog(files.familyOf(table)) && RocksFiles.isWhole(table))
+                .filter(
+                    table -> !DeviceBytes.isReadable(RocksFiles.pathOf(table), table.size() - 1))
+                .limit(2)
+                .count()
+            == 2;
   }
 
   private boolean maybeMakeDue(long number) {

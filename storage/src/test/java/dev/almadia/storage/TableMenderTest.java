@@ -8,6 +8,7 @@ import static dev.almadia.storage.TestLog.entries;
 import static dev.almadia.storage.TestLog.repair;
 import static dev.almadia.storage.TestLog.synced;
 import static dev.almadia.storage.TestLog.unreadable;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.raft.core.Entry;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDBException;
 
 /**
@@ -50,6 +52,9 @@ class TableMenderTest {
     ZEROS(file -> Image.blank(file, 0, 64)),
     FOOTER(file -> Image.flip(file, Image.size(file) - 3)),
     PROPERTIES(file -> Image.flip(file, Image.size(file) - 500)),
+    // RocksDB names no file for the next two.
+    UNSORTED(file -> Image.blank(file, Image.find(file, "merge.op".getBytes(US_ASCII)), 1)),
+    HANDLES(file -> Image.blank(file, Image.size(file) - 53, 12)),
     CUT(file -> Image.cut(file, Image.size(file) - 600)),
     MISSING(file -> assertThat(file.toFile().delete()).isTrue());
 
@@ -162,7 +167,12 @@ class TableMenderTest {
   @ParameterizedTest
   @CsvSource({
     "0,MISSING",
+    "0,UNSORTED",
     "1,BIT",
+    "1,UNSORTED",
+    "2,UNSORTED",
+    "2,HANDLES",
+    "6,UNSORTED",
     "1,FOOTER",
     "2,ZEROS",
     "2,FOOTER",
@@ -223,6 +233,21 @@ class TableMenderTest {
 
     assertThat(unreadable(store, SMALL)).hasSize(210).startsWith(91L);
     assertThat(unreadable(store, NEIGHBOUR)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aTruncatedEntryStaysHiddenIfItsSuccessorLosesRowAndHeader(boolean isAtOnce) {
+    Path log = newestTable(LOG);
+    Path headers = newestTable(RocksFiles.HEADERS);
+    Harm.MISSING.action.accept(log);
+    if (!isAtOnce) {
+      restart(() -> {});
+    }
+
+    restart(() -> Harm.MISSING.action.accept(headers));
+
+    assertThat(unreadable(store, SMALL)).contains(91L, 100L);
   }
 
   /**
