@@ -22,6 +22,7 @@ import dev.almadia.internal.v1.QueueChange;
 import dev.almadia.internal.v1.RowRun;
 import dev.almadia.internal.v1.RowState;
 import dev.almadia.raft.shard.GroupView;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.QueueConfig;
 import dev.almadia.v1.ReceiveRequest;
 import dev.almadia.v1.ReceiveResponse;
@@ -154,6 +155,9 @@ final class QueueLane {
 
   private StepState stepState = StepState.IDLE;
   private ReadState readState = ReadState.IDLE;
+
+  /** The last read has failed at a damaged batch, and no call was answered since. */
+  private boolean hasMetDamage;
 
   /** When the earliest timer fires, by the monotonic clock. */
   private long timerMs = Long.MIN_VALUE;
@@ -388,6 +392,7 @@ final class QueueLane {
           break;
         }
         served.add(Served.with(call.future, answer));
+        hasMetDamage = false;
       }
       // The next calls probably want as much again.
       missing = leasing.missing(records, bytes, idle);
@@ -434,14 +439,20 @@ final class QueueLane {
   private void readEnded(@Nullable Throwable thrown) {
     synchronized (this) {
       boolean isAwaited = readState == ReadState.AWAITED;
-      if (thrown != null && isAwaited) {
+      // The records before the damage are leased first. Only calls that get none of them fail.
+      hasMetDamage =
+          isAwaited
+              && !hasMetDamage
+              && thrown != null
+              && Async.errorOf(thrown).reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION;
+      if (thrown != null && isAwaited && !hasMetDamage) {
         List<Receive> failed = List.copyOf(receives);
         receives.clear();
         // A refused read ends inside the draft, which holds the lock.
         Async.schedule(
             broker, () -> failed.forEach(call -> call.future.completeExceptionally(thrown)), 0);
       }
-      readState = isAwaited && thrown == null ? ReadState.READY : ReadState.IDLE;
+      readState = isAwaited && (thrown == null || hasMetDamage) ? ReadState.READY : ReadState.IDLE;
       if (stepState.isRunning()) {
         return;
       }

@@ -18,6 +18,7 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.internal.v1.CallLaneRequest;
 import dev.almadia.internal.v1.CallLaneResponse;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.QueueEmptyReason;
 import dev.almadia.v1.ReceiveRequest;
 import dev.almadia.v1.ReceiveResponse;
@@ -226,8 +227,20 @@ final class ReceiveHandler {
           error -> {
             dispatcher.failed(partition);
             lastError = looks > 0 ? error : null;
-            Async.schedule(broker, isPassing(error) ? this::next : () -> fail(error), 0);
+            Async.schedule(broker, () -> goOnAfter(error), 0);
           });
+    }
+
+    /** A damaged batch fails the call only if no other partition has work. */
+    private void goOnAfter(BrokerError error) {
+      boolean isDamage = error.reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION;
+      if (isDamage && looks == 0) {
+        look();
+      } else if (isDamage || isPassing(error)) {
+        next();
+      } else {
+        fail(error);
+      }
     }
 
     private void deliver(ReceiveResponse leased) {
