@@ -170,6 +170,26 @@ public final class SegmentDirectory implements SegmentFiles {
   }
 
   @Override
+  public void setAside(long groupId, String name) {
+    Path file = pathOf(groupId, name, SUFFIX);
+    Path folder = directory.path().resolve(SetAside.FOLDER_PREFIX + "segments");
+    Path link = folder.resolve(groupId + "-" + name + SUFFIX);
+    if (Files.notExists(file)) {
+      return;
+    }
+    try {
+      createFolder(folder, directory.path());
+      try (FileChannel names = FileChannel.open(folder)) {
+        Files.deleteIfExists(link);
+        Files.createLink(link, file);
+        sync(names);
+      }
+    } catch (IOException e) {
+      throw failure("cannot set aside", file, e);
+    }
+  }
+
+  @Override
   public void delete(long groupId, String name) {
     Path file = pathOf(groupId, name, SUFFIX);
     try {

@@ -51,6 +51,11 @@ public interface SegmentFiles {
     return null;
   }
 
+  /**
+   * Keeps a file for the operator beyond its deletion, if it exists. It reads none of its bytes.
+   */
+  default void setAside(long groupId, String name) {}
+
   /** Deletes a file if it exists. A power cut may bring it back. */
   void delete(long groupId, String name);
 }

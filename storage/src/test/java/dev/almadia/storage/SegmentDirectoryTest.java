@@ -65,6 +65,19 @@ class SegmentDirectoryTest {
   }
 
   @Test
+  void aFileThatWasSetAsideOutlivesItsDeletion() {
+    try (SegmentFiles.Output whole = write("1-0-a")) {
+      whole.finish();
+    }
+
+    segments.setAside(7, "1-0-a");
+    segments.delete(7, "1-0-a");
+    segments.setAside(7, "1-0-a");
+
+    assertThat(folder.resolve("set-aside-segments/7-1-0-a.segment")).hasBinaryContent(BYTES);
+  }
+
+  @Test
   void aNameCannotLeaveTheFolder() {
     assertThatThrownBy(() -> segments.read(7, "../../identity", 0, 1)).hasMessageContaining("name");
   }

@@ -15,6 +15,8 @@ import dev.almadia.internal.v1.LossServiceGrpc;
 import dev.almadia.internal.v1.ReplaceEntriesRequest;
 import dev.almadia.internal.v1.ReplaceEntriesResponse;
 import dev.almadia.internal.v1.ReplicaEvidence;
+import dev.almadia.internal.v1.SetSegmentAsideRequest;
+import dev.almadia.internal.v1.SetSegmentAsideResponse;
 import dev.almadia.raft.shard.GroupView;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +53,12 @@ final class LossServiceImpl extends LossServiceGrpc.LossServiceImplBase {
   public void giveUpInSegments(
       GiveUpInSegmentsRequest request, StreamObserver<GiveUpInSegmentsResponse> out) {
     Answers.sendWhenDone(out, giveUp(request));
+  }
+
+  @Override
+  public void setSegmentAside(
+      SetSegmentAsideRequest request, StreamObserver<SetSegmentAsideResponse> out) {
+    Answers.sendWhenDone(out, segments.setAside(request));
   }
 
   CompletableFuture<FindDamageResponse> find(FindDamageRequest request) {

@@ -10,9 +10,12 @@ import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.PartitionSegments;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.internal.v1.LossServiceGrpc;
 import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
+import dev.almadia.internal.v1.SetSegmentAsideRequest;
+import dev.almadia.internal.v1.SetSegmentAsideResponse;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.DamagedRange;
 import dev.almadia.v1.ErrorReason;
@@ -28,6 +31,8 @@ import java.util.stream.Stream;
  * the leader knows to be damaged or missing, and reads all their copies. Any thread.
  */
 public final class SegmentLosses {
+  private static final long CALL_MS = 30_000;
+
   private final SegmentJobs jobs;
   private final SegmentWork work;
   private final SegmentMends mends;
@@ -90,8 +95,8 @@ public final class SegmentLosses {
     PartitionSegments segments = copies.partition().segments();
     // An intact copy may have turned up since the survey.
     BooleanSupplier isWanted = () -> damagedOf(segments).contains(segment);
-    return mends
-        .write(copies, changes.newName(segment.getFirstOffset()), found)
+    return setAsideEverywhere(copies)
+        .thenCompose(ok -> mends.write(copies, changes.newName(segment.getFirstOffset()), found))
         .thenCompose(
             made -> {
               if (!isWanted.getAsBoolean()) {
@@ -99,6 +104,47 @@ public final class SegmentLosses {
               }
               return changes.commit(SegmentChange.newBuilder().setSegment(made), false, isWanted);
             });
+  }
+
+  /** A read error may pass, and the old files are then the only copies of the batches. */
+  private CompletableFuture<?> setAsideEverywhere(SegmentMends.Copies copies) {
+    var request =
+        SetSegmentAsideRequest.newBuilder()
+            .setGroupId(copies.partition().raftGroupId())
+            .setSegment(copies.segment().getName())
+            .build();
+    List<CompletableFuture<SetSegmentAsideResponse>> calls = new ArrayList<>();
+    calls.add(setAside(request));
+    copies
+        .others()
+        .forEach(
+            brokerId ->
+                calls.add(
+                    work.call(
+                        brokerId, LossServiceGrpc.getSetSegmentAsideMethod(), request, CALL_MS)));
+    return work.onThread(Async.all(calls));
+  }
+
+  /** Serves SetSegmentAside. */
+  public CompletableFuture<SetSegmentAsideResponse> setAside(SetSegmentAsideRequest request) {
+    return work.start(
+        () -> {
+          try {
+            work.partitions.segments().files().setAside(request.getGroupId(), request.getSegment());
+            return CompletableFuture.completedFuture(SetSegmentAsideResponse.getDefaultInstance());
+          } catch (StoreException e) {
+            return Async.refused(
+                BrokerError.of(
+                    ErrorReason.ERROR_REASON_DATA_CORRUPTION,
+                    "Broker "
+                        + work.broker.brokerId()
+                        + " "
+                        + e.getMessage()
+                        + "; move that file away, and plan again",
+                    "broker_id",
+                    work.broker.brokerId()));
+          }
+        });
   }
 
   private static List<Segment> damagedOf(PartitionSegments segments) {

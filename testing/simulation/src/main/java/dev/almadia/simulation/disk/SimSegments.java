@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
@@ -48,6 +49,7 @@ public final class SimSegments implements SegmentFiles {
   private final List<Watcher> watchers = new ArrayList<>();
   private final Map<Long, Runnable> atNextFile = new TreeMap<>();
   private final Map<Name, BadByte> badBytes = new TreeMap<>(ORDER);
+  private final Set<Name> setAside = new TreeSet<>(ORDER);
   private long bytes;
   private int refusalsLeft;
 
@@ -125,6 +127,15 @@ public final class SimSegments implements SegmentFiles {
       throw bad.flaw().failure(name);
     }
     return Arrays.copyOfRange(content, (int) position, (int) position + length);
+  }
+
+  @Override
+  public void setAside(long groupId, String name) {
+    Optional.of(new Name(groupId, name)).filter(files::containsKey).ifPresent(setAside::add);
+  }
+
+  public boolean isSetAside(Name name) {
+    return setAside.contains(name);
   }
 
   @Override

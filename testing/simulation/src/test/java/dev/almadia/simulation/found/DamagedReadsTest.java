@@ -18,12 +18,14 @@ import dev.almadia.simulation.cluster.Convergence;
 import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.disk.Flaw;
+import dev.almadia.simulation.disk.SimSegments;
 import dev.almadia.simulation.kernel.SimProcess;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CompactPartitionRequest;
 import dev.almadia.v1.Compaction;
 import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DamagedRange;
 import dev.almadia.v1.DataLoss;
@@ -37,6 +39,8 @@ import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.QueueServiceGrpc;
+import dev.almadia.v1.ReceiveRequest;
 import dev.almadia.v1.SubscribeRequest;
 import dev.almadia.v1.SubscribeResponse;
 import dev.almadia.v1.TopicServiceGrpc;
@@ -50,6 +54,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -72,6 +77,10 @@ class DamagedReadsTest {
   private long groupId;
 
   private void start(int brokers) {
+    start(brokers, 1);
+  }
+
+  private void start(int brokers, int partitions) {
     cluster =
         new SimCluster(
             new SimRandom(1),
@@ -85,7 +94,7 @@ class DamagedReadsTest {
     create
         .getTopicBuilder()
         .setTopic(NAME)
-        .setPartitions(1)
+        .setPartitions(partitions)
         .getConfigBuilder()
         .setCompaction(Compaction.COMPACTION_ON)
         .setCompactionMinAgeMs(0);
@@ -135,7 +144,11 @@ class DamagedReadsTest {
   }
 
   private void produce(int number) {
-    var request = ProduceRequest.newBuilder().setTopic(NAME);
+    produce(0, number);
+  }
+
+  private void produce(int partition, int number) {
+    var request = ProduceRequest.newBuilder().setTopic(NAME).setPartition(partition);
     request
         .getBatchBuilder()
         .getRecordsBuilder()
@@ -274,6 +287,23 @@ class DamagedReadsTest {
   }
 
   @Test
+  void aQueueDeliversTheJobsBeforeTheDamageAndThoseOfOtherPartitions() {
+    start(1, 2);
+    damageLogs(2);
+    var create = CreateQueueGroupRequest.newBuilder().setGroup("workers").addTopics(NAME);
+    call(QueueServiceGrpc.getCreateQueueGroupMethod(), create.build());
+    var request =
+        ReceiveRequest.newBuilder().setGroup("workers").setTopic(NAME).setMaxRecords(RECORDS);
+    IntSupplier receive =
+        () -> call(QueueServiceGrpc.getReceiveMethod(), request.build()).getRecordsCount();
+
+    assertThat(receive.getAsInt()).isEqualTo(2);
+    produce(1, 0);
+    assertThat(receive.getAsInt()).isEqualTo(1);
+    assertThatThrownBy(receive::getAsInt).hasMessageContaining("give-up orders 0");
+  }
+
+  @Test
   void aLossInTheLogStaysKnownAfterARollAndAPass() {
     start(1);
     damageLogs(1, 2);
@@ -330,8 +360,10 @@ class DamagedReadsTest {
     assertThat(readAll()).isEqualTo("0 DATA_CORRUPTION>3 3 4");
     assertThat(segments(1).damage()).extracting(DamagedRange::getFromOffset).containsExactly(1L);
     assertThat(latest(3).getOffset()).isEqualTo(3);
+    var damaged = new SimSegments.Name(groupId, segment().getName());
 
     assertThat(giveUp()).isEqualTo(2);
+    assertThat(cluster.brokers()).allMatch(broker -> broker.disk().segments().isSetAside(damaged));
     assertAllAreToldThatOneAndTwoAreLost();
     await(
         () ->
