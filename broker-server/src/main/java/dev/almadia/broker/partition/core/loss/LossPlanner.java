@@ -144,6 +144,18 @@ public final class LossPlanner {
     if (one.header().kind() == EntryKind.CONFIG && one.index() >= newestConfig.getConfigIndex()) {
       return "it names the partition's members, and no running replica knows them" + RECOVER;
     }
+    // With the stand-in its log could win an election, by the majority of an older configuration.
+    int behind =
+        one.mayBe(EntryKind.CONFIG) && one.index() < newestConfig.getConfigIndex()
+            ? remains.voterWithout(one.index())
+            : 0;
+    if (behind != 0) {
+      return "it may be a change of members that broker "
+          + behind
+          + " has missed; readers can go on, and a trim past offset "
+          + one.header().nextOffset()
+          + " ends the damage";
+    }
     if (isInState(one) && !newestState.hasState()) {
       return "the partition's state is too large for the entry that would replace it; readers can go on at offset "
           + one.header().nextOffset()

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.loss;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.repair.EntryCopies;
 import dev.almadia.internal.v1.EntryEvidence;
 import dev.almadia.internal.v1.ReplicaEvidence;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.core.config.GroupConfig;
+import dev.almadia.raft.core.config.GroupConfigCodec;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +98,29 @@ final class Remains {
             .map(Map.Entry::getKey)
             .toList();
     return proven.isEmpty() ? List.of(all.firstKey()) : proven;
+  }
+
+  /**
+   * A broker that lacks this entry and votes, in its own configuration or in the newest; 0 if there
+   * is none.
+   */
+  int voterWithout(long index) {
+    ReplicaEvidence newest = best(ReplicaEvidence::getConfigIndex);
+    for (Map.Entry<Integer, ReplicaEvidence> one : replicas.entrySet()) {
+      ReplicaEvidence replica = one.getValue();
+      if (!Objects.requireNonNull(copies.get(index)).containsKey(one.getKey())
+          && (votes(replica, replica.getConfig()) || votes(replica, newest.getConfig()))) {
+        return one.getKey();
+      }
+    }
+    return 0;
+  }
+
+  private static boolean votes(ReplicaEvidence replica, ByteString encoded) {
+    GroupConfig config =
+        encoded.isEmpty() ? GroupConfig.UNKNOWN : GroupConfigCodec.decode(encoded.toByteArray());
+    return config.voters().contains(replica.getReplicaId())
+        || config.outgoing().contains(replica.getReplicaId());
   }
 
   /** False at the start of a trimmed log whose replicas do not run. */

@@ -13,6 +13,8 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryDraft;
 import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.EntryKind;
+import dev.almadia.raft.core.config.GroupConfig;
+import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.log.StandIn;
 import dev.almadia.v1.TopicPartition;
 import java.util.ArrayList;
@@ -121,6 +123,21 @@ class LossPlannerTest {
     assertThat(plan(5L, 6L).value().writes().get(1))
         .extracting(Entry::kind)
         .containsExactly(EntryKind.NOOP, EntryKind.CONFIG);
+  }
+
+  @Test
+  void onlyALearnerMayMissAnEarlierConfiguration() {
+    replica(damaged(5, 2, EntryKind.CONFIG))
+        .setConfigIndex(6)
+        .setConfig(
+            ByteString.copyFrom(
+                GroupConfigCodec.encode(new GroupConfig(List.of(1, 2), List.of(), List.of(3)))));
+    ReplicaEvidence.Builder behind = replica(intact(4, 2)).setReplicaId(2);
+
+    assertThat(plan(5L).error().message()).contains("broker 2 has missed");
+
+    behind.setReplicaId(3);
+    assertThat(plan(5L).value().writes()).containsOnlyKeys(1);
   }
 
   @Test
