@@ -257,6 +257,11 @@ public final class RepairingLogStore implements LogStore {
   }
 
   @Override
+  public boolean awaitsMending(StoreException failure) {
+    return StoreErrors.damagedTable(failure) > 0;
+  }
+
+  @Override
   public ScrubStep scrub(String position, int bytes, boolean isLastTry) {
     return with(used -> used.whileOpen(() -> scrub.step(used, position, bytes, isLastTry)));
   }

@@ -10,6 +10,7 @@ import static dev.almadia.storage.TestLog.synced;
 import static dev.almadia.storage.TestLog.unreadable;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryDraft;
@@ -20,6 +21,7 @@ import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.store.GroupWrite;
 import dev.almadia.raft.store.RestoredGroup;
+import dev.almadia.raft.store.StoreException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
@@ -280,6 +282,20 @@ class TableMenderTest {
     store.lookNow();
     assertThat(DamagedTables.holes(directory)).isEmpty();
     assertThat(store.read(SMALL, 1, 300, Long.MAX_VALUE)).hasSize(300);
+  }
+
+  @Test
+  void aFailedReadIsFinalOnlyAfterTheMending() {
+    Path table = newestTable(LOG);
+    restart(() -> {});
+    Image.flip(table, beforePayload(table, 0));
+    assertThatThrownBy(() -> store.read(SMALL, 256, 256, 1))
+        .matches(e -> store.awaitsMending((StoreException) e));
+
+    scrubAndMend();
+
+    assertThatThrownBy(() -> store.read(SMALL, 256, 256, 1))
+        .matches(e -> !store.awaitsMending((StoreException) e));
   }
 
   @Test

@@ -185,6 +185,14 @@ public interface LogStore extends AutoCloseable {
   }
 
   /**
+   * Whether a read has failed in a file that the store has yet to mend. The entry may then be
+   * intact, and only share a block with the damage. Any thread.
+   */
+  default boolean awaitsMending(StoreException failure) {
+    return false;
+  }
+
+  /**
    * Reads and checks about so many stored bytes, past all caches. Damage shows in {@link
    * #takeDamage}. One thread at a time; it blocks.
    *

@@ -159,6 +159,10 @@ public final class LocalLosses {
         return null;
       }
       context.raft().report(raftGroupId, e);
+      if (store.awaitsMending(e)) {
+        throw new BrokerException(
+            LossMessages.notMended(context.brokerId(), String.valueOf(e.getMessage())));
+      }
       GroupView view = context.raft().view(raftGroupId);
       // A running replica has its uncommitted entries in memory.
       found.setReadable(view != null && index > view.commitIndex());
@@ -202,7 +206,10 @@ public final class LocalLosses {
 
   private ReplicaEvidence evidence(
       long raftGroupId, List<EntryEvidence> entries, @Nullable ReplicaMemory memory) {
-    ReplicaEvidence.Builder evidence = ReplicaEvidence.newBuilder().addAllEntries(entries);
+    ReplicaEvidence.Builder evidence =
+        ReplicaEvidence.newBuilder()
+            .setReplicaId(context.raft().replicaId(raftGroupId))
+            .addAllEntries(entries);
     GroupView view = context.raft().view(raftGroupId);
     if (view != null && memory != null) {
       evidence

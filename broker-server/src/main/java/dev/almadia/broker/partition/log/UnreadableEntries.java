@@ -63,6 +63,9 @@ public final class UnreadableEntries {
     long toOffset = Math.max(offset + 1, offsetAfter(view, index));
     String what =
         "cannot be read on broker " + broker.brokerId() + " (" + failure.getMessage() + ")";
+    if (store.awaitsMending(failure) && store.lastingDamage().isEmpty()) {
+      return errors.pending(offset, toOffset, what + ", and wait until that file is mended");
+    }
     if (isLastCopy(failure)) {
       return errors.corrupt(offset, toOffset, what + ", and no other replica has them intact");
     }

@@ -15,6 +15,19 @@ public final class LossMessages {
 
   private LossMessages() {}
 
+  /** The error while intact entries may still read as damaged. Clients retry it. */
+  public static BrokerError notMended(int brokerId, String cause) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_SEGMENT_PENDING,
+        "Broker "
+            + brokerId
+            + " has yet to save the intact entries of a damaged file ("
+            + cause
+            + "); try again, and check its disk and free space if this lasts",
+        "broker_id",
+        brokerId);
+  }
+
   /** The error for a confirmation that is missing or out of date. */
   public static BrokerError planChanged() {
     return BrokerError.of(
