@@ -38,6 +38,11 @@ record ReadErrors(BrokerContext broker, long raftGroupId) {
     return Long.parseLong(failure.error().metadata().getOrDefault("to_offset", "0"));
   }
 
+  /** A reader is told the file's name. Only health and the broker's log say where it lies. */
+  static String withoutFolders(String text) {
+    return text.replaceAll("(?<![^ (])/\\S*/", "");
+  }
+
   private BrokerException of(
       ErrorReason reason,
       long fromOffset,
@@ -61,7 +66,7 @@ record ReadErrors(BrokerContext broker, long raftGroupId) {
                 + " of topic '"
                 + topic
                 + "' "
-                + what.apply(known),
+                + withoutFolders(what.apply(known)),
             "topic",
             topic,
             "partition",

@@ -22,7 +22,7 @@ final class StoreFailures {
                   + "' has damage on broker "
                   + brokerId
                   + " ("
-                  + e.getMessage()
+                  + ReadErrors.withoutFolders(String.valueOf(e.getMessage()))
                   + "); 'almadia cluster health' names the remedy",
               "topic",
               topic,

@@ -59,7 +59,14 @@ public final class DataLosses {
             + " at offset "
             + loss.getFromOffset()
             + ": the last copy was damaged, and an operator gave it up; go on at "
-            + loss.getToOffset(),
+            + loss.getToOffset()
+            + ", or skip lost records. A group goes on with 'almadia groups seek GROUP --to "
+            + loss.getToOffset()
+            + " "
+            + topic
+            + " -p "
+            + partition
+            + "'",
         "topic",
         topic,
         "partition",
