@@ -147,7 +147,10 @@ public interface RaftGroups {
    */
   CompletableFuture<Optional<ReplicaMemory>> memory(long groupId, List<Long> indexes);
 
-  /** Whether the replica runs, and has {@link #damage} in the next entry that it must apply. */
+  /**
+   * Whether the replica runs, and has {@link #damage} in a committed entry that it has yet to
+   * apply.
+   */
   boolean isBlocked(long groupId);
 
   /** The id of the local replica, also of one that was restored as damaged; 0 if it is unknown. */

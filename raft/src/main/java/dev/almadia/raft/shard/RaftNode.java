@@ -295,7 +295,11 @@ public final class RaftNode implements RaftGroups, PeerInbox {
     GroupView view = views.view(groupId);
     return view != null
         && view.appliedIndex() < view.commitIndex()
-        && views.damage().covers(groupId, view.appliedIndex() + 1);
+        && views.damage().of(groupId).stream()
+            .anyMatch(
+                range ->
+                    range.toIndex() > view.appliedIndex()
+                        && range.fromIndex() <= view.commitIndex());
   }
 
   @Override

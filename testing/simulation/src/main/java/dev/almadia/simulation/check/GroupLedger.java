@@ -7,6 +7,7 @@ import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.raft.core.log.StandIn;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -39,8 +40,13 @@ final class GroupLedger {
 
     /** Whether an entry with its term and index is this one, or the stand-in for it. */
     boolean matches(Entry entry) {
-      return nextOffset == entry.nextOffset()
-          && (crc32c == entry.header().crc32c() || entry.kind() == EntryKind.LOST);
+      if (entry.kind() != EntryKind.LOST) {
+        return nextOffset == entry.nextOffset() && crc32c == entry.header().crc32c();
+      }
+      // Nobody knows the borders between lost headers, so the first stand-in has all their offsets.
+      return StandIn.of(entry).kind() == EntryKind.LOST
+          ? nextOffset <= entry.nextOffset()
+          : nextOffset == entry.nextOffset();
     }
   }
 

@@ -94,6 +94,21 @@ class GiveUpTest {
   }
 
   @Test
+  void aDamagedCarrierIsGivenUpInTurn() {
+    start(3, 1);
+    restart(SimBroker::stop);
+    damage(4, 7);
+    giveUp(plan());
+    restart(SimBroker::stop);
+    damage(7);
+
+    assertThat(giveUp(plan()).getRecords()).isEqualTo(1);
+
+    addReplica();
+    assertAllAgree();
+  }
+
+  @Test
   void aReplicaWhoseLastEntryIsDamagedStartsAndGivesOutNoOffsetTwice() {
     start(1, 1);
     restart(broker -> broker.kill(false), RECORDS + 1);
@@ -191,6 +206,14 @@ class GiveUpTest {
                     .setReplicationFactor(3)
                     .build()));
     holders = cluster.brokers();
+    assertThat(
+            cluster.runUntil(
+                WAIT_MILLIS,
+                () ->
+                    holders.stream()
+                        .map(broker -> broker.running().raft().view(groupId))
+                        .allMatch(view -> view != null && view.config().voters().size() == 3)))
+        .isTrue();
   }
 
   private void assertAllAgree() {
