@@ -36,7 +36,7 @@ final class DirectReads {
       return fillCached(file, position, into);
     }
     try (direct) {
-      return fillInPages(direct, position, into.slice());
+      return fillInPages(direct::read, direct.size(), position, into.slice());
     } catch (IOException e) {
       // The page cache would hide a bad sector. But a file system may also refuse the kind of read.
       if (String.valueOf(e.getMessage()).contains(DEVICE_ERROR)) {
@@ -54,17 +54,17 @@ final class DirectReads {
   }
 
   /** Position and size of a direct read must be whole pages. */
-  private static boolean fillInPages(FileChannel channel, long position, ByteBuffer into)
-      throws IOException {
+  static boolean fillInPages(
+      FileContent.Source file, long fileBytes, long position, ByteBuffer into) throws IOException {
     int page = Journal.PAGE_BYTES;
     int skipped = (int) (position % page);
     int pagesBytes = (skipped + into.remaining() + page - 1) / page * page;
     ByteBuffer piece = PIECE.get().slice(0, Math.min(PIECE_BYTES, pagesBytes));
     for (long at = position - skipped; into.hasRemaining(); at += piece.capacity()) {
       int wanted = Math.min(piece.capacity() - skipped, into.remaining());
-      if (channel.read(piece.clear(), at) < skipped + wanted) {
+      if (file.read(piece.clear(), at) < skipped + wanted) {
         // A read also ends early before a bad sector.
-        if (at + skipped + wanted <= channel.size()) {
+        if (at + skipped + wanted <= fileBytes) {
           throw new IOException("a short read at byte " + at);
         }
         return false;

@@ -16,6 +16,7 @@ import org.rocksdb.WriteOptions;
  */
 final class MendedRows implements AutoCloseable {
   private static final int ROW_COST_BYTES = 96;
+  private static final int FILE_COST_BYTES = 64 << 10;
   private static final long FLUSH_PAUSE_NANOS = 1_000_000;
 
   private final RocksFiles files;
@@ -125,20 +126,24 @@ final class MendedRows implements AutoCloseable {
    * this mode.
    */
   void flush() throws RocksDBException {
-    unflushedBytes = 0;
     try (FlushOptions soon = new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
       files.db().flush(soon, files.all());
     }
     for (boolean isDone = false; !isDone; LockSupport.parkNanos(FLUSH_PAUSE_NANOS)) {
       isDone = files.db().getAggregatedLongProperty("rocksdb.num-immutable-mem-table") == 0;
       if (files.db().getLongProperty("rocksdb.background-errors") > 0) {
-        throw new StoreException(
-            Reason.IO,
-            "the rows of "
-                + DamagedTable.nameOf(table)
-                + " cannot be written again; the file LOG beside it has the cause");
+        throw failedFlush();
       }
     }
+    unflushedBytes = 0;
+  }
+
+  /** RocksDB does not tell the cause. On a full disk a running store waits, and begins again. */
+  private StoreException failedFlush() {
+    String what = "the rows of " + DamagedTable.nameOf(table) + " cannot be written again";
+    return files.journalFolder().toFile().getUsableSpace() < unflushedBytes + FILE_COST_BYTES
+        ? new StoreException(Reason.IO, what + ": the disk is full", FullDisk.failure(what))
+        : new StoreException(Reason.IO, what + "; the file LOG beside it has the cause");
   }
 
   @Override
