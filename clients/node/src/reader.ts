@@ -64,7 +64,8 @@ export class Reader extends Source<pb.SubscribeRequest, pb.SubscribeResponse> {
   }
 
   protected mayRetry(error: AlmadiaError): boolean {
-    return (error.reason === 'OFFSET_OUT_OF_RANGE' && this.unread.has(Number(error.metadata.partition))) || super.mayRetry(error);
+    const hasMoved = error.reason === 'OFFSET_OUT_OF_RANGE' && this.unread.has(Number(error.metadata.partition));
+    return (hasMoved && error.metadata.given_up === undefined) || super.mayRetry(error);
   }
 
   protected take(): ReadRecord | undefined {
