@@ -7,7 +7,6 @@ from damage.rig import Rig
 
 COMMAND = re.compile(r"almadia (repair(?= --data)|partitions give-up [\w./-]+(?: \d+)?|partitions unsafe-recover --lost \d+(?:,\d+)*)")
 NEXT_STEP = re.compile(r"to do it: almadia (.*)")
-ALSO_LOST = re.compile(r"broker (\d+) [^;]*; name that broker as lost too")
 BROKER = re.compile(r"[bB]roker (\d+)")
 # The second one says that the command has lost data.
 SUCCESSES = (0, 7)
@@ -37,9 +36,7 @@ class Operator:
     def run(self, name: str, words: list[str]) -> None:
         """Asks for the plan, and confirms it as the plan says."""
         plan = self.rig.cli(*words, "--dry-run")[1]
-        if (other := ALSO_LOST.search(plan)) and other[1] not in words[-1].split(","):
-            self.run(name, [*words[:-1], f"{words[-1]},{other[1]}"])
-        elif (step := NEXT_STEP.search(plan)) and self.rig.cli(*step[1].split())[0] in SUCCESSES:
+        if (step := NEXT_STEP.search(plan)) and self.rig.cli(*step[1].split())[0] in SUCCESSES:
             self.commands.append(name)
             self.accepted_plans += plan
 

@@ -99,6 +99,14 @@ final class GroupSalvage {
     }
   }
 
+  /** Ends a group's log at this index. */
+  void cut(long groupId, GroupMeta meta, long end) throws RocksDBException {
+    try (ReadOptions now = new ReadOptions();
+        HeaderTable headers = new HeaderTable(files, groupId)) {
+      new Log(groupId, headers, meta, checkpointOf(groupId, now)).cut(end, meta.commitIndex());
+    }
+  }
+
   private void fillGap(long groupId, Written written, ReadOptions atGap) throws RocksDBException {
     try (ReadOptions now = new ReadOptions()) {
       GroupMeta meta = metaOf(groupId, now);

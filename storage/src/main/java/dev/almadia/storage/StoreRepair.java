@@ -5,7 +5,6 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.HardState;
 import dev.almadia.raft.core.NewerVersionException;
-import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.store.NewReplica;
@@ -20,10 +19,12 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,14 @@ public final class StoreRepair implements AutoCloseable {
   private final SortedMap<Long, Group> groups = new TreeMap<>();
   private final Set<Long> destroyed = new TreeSet<>();
   private final Set<Long> removed = new TreeSet<>();
+  private final Set<Long> adopted = new TreeSet<>();
+
+  /** The groups with a new state or a shorter log. */
+  private final Set<Long> revived = new TreeSet<>();
+
+  /** The last entries of those logs as they were found. */
+  private final Map<Long, EntryHeader> formerEnds = new TreeMap<>();
+
   private @Nullable String journalDamage;
   private @Nullable String stateDamage;
   private @Nullable RestoredLog stateLog;
@@ -222,7 +231,9 @@ public final class StoreRepair implements AutoCloseable {
       GroupMeta meta = group.getValue();
       if (meta.destroyed()) {
         destroyed.add(group.getKey());
-      } else if (journalDamage != null || (stateDamage != null && group.getKey() == stateGroup)) {
+      } else if (journalDamage != null
+          || revived.contains(group.getKey())
+          || (stateDamage != null && group.getKey() == stateGroup)) {
         writer.putMeta(
             group.getKey(), meta.withHardState(HardState.forgotten(meta.hardState().term())));
       }
@@ -247,7 +258,7 @@ public final class StoreRepair implements AutoCloseable {
       if (groupId == stateGroup) {
         stateLog = log;
       }
-      EntryHeader newest = journalDamage == null ? null : rounds.newest(groupId);
+      EntryHeader newest = journalDamage == null ? formerEnds.get(groupId) : rounds.newest(groupId);
       // An entry of an earlier term was truncated, not lost.
       if (newest != null
           && (newest.index() <= state.lastIndex() || newest.term() < state.last().term())) {
@@ -272,25 +283,138 @@ public final class StoreRepair implements AutoCloseable {
    * Makes the meta rows anew that a damaged table file has cost these groups. Other groups stay as
    * they are.
    *
-   * @param replicaIds by Raft group: the id of its only member
+   * @param replicas by Raft group; a later call corrects the rows of an earlier one
    */
-  public void adopt(Map<Long, Integer> replicaIds) {
-    if (!hasOldRows) {
-      return;
+  public void adopt(Map<Long, NewReplica> replicas) {
+    if (hasOldRows) {
+      change(
+          () -> {
+            for (Map.Entry<Long, NewReplica> one : replicas.entrySet()) {
+              long groupId = one.getKey();
+              Group group = groups.get(groupId);
+              if (group != null && (group.selfId() == 0 || adopted.contains(groupId))) {
+                adopted.add(groupId);
+                writer.putMeta(
+                    groupId,
+                    MetaSalvage.caughtUp(files, groupId, GroupMeta.created(one.getValue())));
+              }
+            }
+          });
     }
+  }
+
+  /**
+   * Raises a commit index that the state group has lost with its meta row. Missing rounds may have
+   * replaced the entry, so they forbid it.
+   */
+  public void commitState(long index) {
+    if (hasOldRows && journal.damage() == null && index > 0) {
+      change(
+          () -> {
+            GroupMeta meta = metaOf(stateGroup);
+            writer.putMeta(stateGroup, meta.withCommitIndex(Math.max(index, meta.commitIndex())));
+          });
+    }
+  }
+
+  /**
+   * Gives groups a new checkpoint at the end of their logs, and holds them.
+   *
+   * @param maker returns a group's state after all its entries; null leaves the group as it is
+   */
+  public void remakeStates(
+      Set<Long> groupIds, BiFunction<Long, SalvagedLog, byte @Nullable []> maker) {
+    revive(
+        groupIds,
+        (groupId, log) -> {
+          byte[] state = maker.apply(groupId, log);
+          if (state != null) {
+            writer.putCheckpoint(groupId, new Checkpoint(log.last(), state));
+            revived.add(groupId);
+          }
+        });
+  }
+
+  /** Ends each log before the entry that keeps its replica from starting, and holds the replica. */
+  public void cutLogs(Set<Long> groupIds) {
+    revive(
+        groupIds,
+        (groupId, log) -> {
+          if (!log.lacksCheckpoint()) {
+            long end = log.startableIndex();
+            EntryHeader last = log.header(log.last().index());
+            if (last != null) {
+              formerEnds.put(groupId, last);
+            }
+            mending.cut(groupId, metaOf(groupId), end);
+            revived.add(groupId);
+          }
+        });
+  }
+
+  /** The groups that have got a new state or a shorter log. */
+  public Set<Long> revived() {
+    return Collections.unmodifiableSet(revived);
+  }
+
+  private interface Revival {
+    void run(long groupId, SalvagedLog log) throws RocksDBException;
+  }
+
+  private interface Change {
+    void run() throws RocksDBException;
+  }
+
+  /**
+   * Leaves out a group that meets a damaged table file, because the broker may mend that without a
+   * loss.
+   */
+  private void revive(Set<Long> groupIds, Revival revival) {
+    change(
+        () -> {
+          for (Map.Entry<Long, GroupMeta> group : metaRows().entrySet()) {
+            long groupId = group.getKey();
+            GroupMeta meta = group.getValue();
+            try {
+              if (groupIds.contains(groupId) && !meta.destroyed()) {
+                revival.run(
+                    groupId, new SalvagedLog(files, groupId, meta, checkpointOf(groupId, meta)));
+              }
+            } catch (StoreException e) {
+              if (StoreErrors.damagedTable(e) == 0) {
+                throw e;
+              }
+            }
+          }
+        });
+  }
+
+  /** A checkpoint in a damaged table file is lost only once the broker has failed to mend that. */
+  private @Nullable Checkpoint checkpointOf(long groupId, GroupMeta meta) {
     try {
-      for (Map.Entry<Long, Integer> only : replicaIds.entrySet()) {
-        Group group = groups.get(only.getKey());
-        if (group != null && group.selfId() == 0) {
-          NewReplica alone =
-              new NewReplica(only.getValue(), GroupConfig.ofVoters(List.of(only.getValue())));
-          writer.putMeta(
-              only.getKey(), MetaSalvage.caughtUp(files, only.getKey(), GroupMeta.created(alone)));
-        }
+      return new Restorer(files, Map.of(), Map.of()).checkpointOf(groupId, meta);
+    } catch (StoreException e) {
+      long table = StoreErrors.damagedTable(e);
+      if (table == 0
+          ? e.reason() != Reason.CORRUPT
+          : !DamagedTable.isIn(DamagedTables.read(directory), table)) {
+        throw e;
       }
+      return null;
+    }
+  }
+
+  private GroupMeta metaOf(long groupId) throws RocksDBException {
+    return GroupMeta.decode(
+        Objects.requireNonNull(files.get(RocksFiles.META, Keys.group(groupId))), groupId);
+  }
+
+  private void change(Change change) {
+    try {
+      change.run();
       hold();
     } catch (RocksDBException e) {
-      throw StoreErrors.of(e, "a meta row cannot be made anew");
+      throw StoreErrors.of(e, "a replica cannot be salvaged");
     }
     describe();
   }
@@ -358,6 +482,7 @@ public final class StoreRepair implements AutoCloseable {
       for (Map.Entry<Long, Group> group : groups.entrySet()) {
         if (journalDamage != null
             || group.getValue().lostEntries() > 0
+            || revived.contains(group.getKey())
             || removed.contains(group.getKey())) {
           copies.keepSegments(kept, group.getKey(), removed.contains(group.getKey()));
         }

@@ -25,6 +25,7 @@ final class TableFile {
   private static final int ROW_START_BYTES_MAX = 16;
   private static final int ROWS_PER_WHOLE_KEY = 16;
   private static final byte PUT = 1;
+  private static final long METADATA_GROUP = 0;
 
   /** The search for a flipped bit takes seconds in so many bytes of a file. */
   private static final int CORRECTED_BYTES_MAX = 32 << 10;
@@ -115,7 +116,7 @@ final class TableFile {
     List<Block> index = readIndex();
     for (Block block : index) {
       byte[] bytes = file.read(block.position(), block.bytes());
-      if (BlockChecksum.isRight(bytes) || maybeCorrect(bytes)) {
+      if (BlockChecksum.isRight(bytes) || (isVital(block) && maybeCorrect(bytes))) {
         visitAll(block.position(), bytes, visitor);
       } else {
         search(block, bytes, visitor);
@@ -132,11 +133,17 @@ final class TableFile {
   }
 
   /**
-   * Only votes and checkpoints are worth the search. They have no copy from which to repair them.
+   * Votes, checkpoints and the metadata's entries are worth the search, because their loss costs
+   * more than a batch.
    */
+  private boolean isVital(Block block) {
+    return family == RocksFiles.META
+        || family == RocksFiles.STATE
+        || (RocksFiles.isLog(family) && block.firstKey().getLong(0) == METADATA_GROUP);
+  }
+
   private boolean maybeCorrect(byte[] block) {
-    if ((family != RocksFiles.META && family != RocksFiles.STATE)
-        || block.length > CORRECTED_BYTES_MAX - correctedBytes) {
+    if (block.length > CORRECTED_BYTES_MAX - correctedBytes) {
       return false;
     }
     correctedBytes += block.length;

@@ -15,9 +15,11 @@ import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.HardState;
+import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.store.GroupWrite;
+import dev.almadia.raft.store.NewReplica;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -227,7 +229,7 @@ class StoreCheckTest {
     try (DataDirectory directory = DataDirectory.openExisting(image.root());
         StoreRepair repair =
             StoreRepair.open(directory, OPTIONS, new StoreRepair.Order(0, null, false))) {
-      repair.adopt(Map.of(2L, 1));
+      repair.adopt(Map.of(2L, new NewReplica(1, GroupConfig.ofVoters(List.of(1)))));
       repair.commit(() -> {});
     }
 

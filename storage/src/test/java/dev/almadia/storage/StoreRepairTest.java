@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.WriteOptions;
 
 /** What a repair keeps of a damaged store. */
 @Tag("integration")
@@ -134,6 +135,43 @@ class StoreRepairTest {
       }
     }
     return content;
+  }
+
+  @Test
+  void replicasStartAgainWithoutTheirCheckpointOrAnUncommittedEntry() throws Exception {
+    Path root = temp.resolve("data");
+    try (RocksLogStore store = RocksLogStore.open(root, OPTIONS);
+        WriteOptions unlogged = new WriteOptions().setDisableWAL(true)) {
+      store.write(synced(create(1), create(2), create(3)));
+      store.write(synced(add(1, 1, 1, 9, 6), add(2, 1, 1, 9, 6), add(3, 1, 1, 9, 6)));
+      store.write(synced(save(1, 6, 4)));
+      PayloadWork.flush(store);
+      RocksFiles files = store.files();
+      files.db().delete(files.state(), unlogged, Keys.state(1));
+      files.db().delete(files.log(2), unlogged, Keys.entry(2, 8));
+      PayloadWork.flush(store);
+    }
+
+    List<Long> replayed = new ArrayList<>();
+    try (DataDirectory directory = DataDirectory.openExisting(root);
+        StoreRepair repair =
+            StoreRepair.open(directory, OPTIONS, new StoreRepair.Order(STATE_GROUP, null, false))) {
+      repair.remakeStates(
+          Set.of(1L),
+          (groupId, log) -> {
+            log.forEach(entry -> replayed.add(entry.index()));
+            return new byte[1];
+          });
+      repair.cutLogs(Set.of(2L));
+      assertThat(repair.groups().get(2L).lostEntries()).isEqualTo(2);
+      repair.commit(() -> {});
+    }
+
+    Map<Long, RestoredLog> logs = restore(root);
+    assertThat(replayed).containsExactly(5L, 6L, 7L, 8L, 9L);
+    assertThat(logs.values().stream().map(StoreRepairTest::lastIndex)).containsExactly(9L, 7L, 9L);
+    assertThat(logs.values().stream().map(RestoredLog::hardState))
+        .containsExactly(HardState.forgotten(1), HardState.forgotten(1), new HardState(1, 1));
   }
 
   @Test

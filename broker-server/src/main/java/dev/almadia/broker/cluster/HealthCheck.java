@@ -33,6 +33,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -70,8 +72,7 @@ final class HealthCheck {
   }
 
   GetClusterHealthResponse run(Map<Integer, BrokerReading> readings) {
-    reports
-        .refusals()
+    RepairHints.joined(reports.refusals())
         .forEach((broker, obstacle) -> findings.add(Obstacles.finding(broker, obstacle)));
     if (!reports.refusals().containsKey(context.brokerId())) {
       // One that is not in the cluster yet knows nothing of the others.
@@ -259,8 +260,10 @@ final class HealthCheck {
         "NO_LEADER",
         Severity.SEVERITY_CRITICAL,
         "has no leader; it takes no writes and serves no reads",
-        "start the brokers of its replicas; if their disks are lost for good: almadia partitions"
-            + " unsafe-recover --help"
+        (image.brokers().size() == 1
+                ? "wait; if this lasts, follow the finding about its replica"
+                : "start the brokers of its replicas; if their disks are lost for good: almadia partitions"
+                    + " unsafe-recover --help")
             + restoreHint(image, leaderless));
     addAll(
         waiting,
@@ -354,7 +357,14 @@ final class HealthCheck {
           "install that version on broker " + broker + "; the replica then resumes");
       return;
     }
-    findings.add(DamageFindings.ofPartition(image, partition, broker, report));
+    SortedMap<Integer, ReplicaReport> replicas = new TreeMap<>();
+    for (int holder : partition.partition().replicas()) {
+      ReplicaReport found = reports.of(holder, partition.partition().raftGroupId());
+      if (found != null) {
+        replicas.put(holder, found);
+      }
+    }
+    findings.add(DamageFindings.ofPartition(image, partition, broker, replicas));
   }
 
   private void addAll(

@@ -280,6 +280,9 @@ final class ReplicaReports {
           .limit(RANGES_MAX - report.getDamageCount())
           .forEach(report::addDamage);
       SegmentReport segments = partitions.get(raftGroup).segments().report();
+      if (partitions.get(raftGroup).segments().list().isRemade()) {
+        segments = segments.toBuilder().setRemade(true).build();
+      }
       if (!segments.equals(SegmentReport.getDefaultInstance())) {
         report.setSegments(segments);
       }

@@ -2,6 +2,7 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.cluster.membership.RepairNote;
+import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.MetadataStateMachine;
@@ -13,7 +14,9 @@ import dev.almadia.broker.partition.log.LocalLosses;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.server.RepairPlan.Outcome;
 import dev.almadia.raft.core.NewerVersionException;
+import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.raft.store.NewReplica;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.raft.store.StoreException.Reason;
 import dev.almadia.storage.DataDirectory;
@@ -22,13 +25,16 @@ import dev.almadia.storage.StoreOptions;
 import dev.almadia.storage.StoreRepair;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,14 +50,23 @@ public final class DirectoryRepair implements AutoCloseable {
   private final DataDirectory directory;
   private final StoreRepair store;
   private final GapFiller filler;
+  private final ReplicaRevival revival;
   private final RepairPlan plan;
   private final boolean takesStandIns;
+
+  /**
+   * The entry that has created the newest replica of the store, and so is committed; 0 if it is in
+   * the checkpoint.
+   */
+  private long creationIndex;
 
   private DirectoryRepair(DataDirectory directory, StoreRepair store, GapFiller filler) {
     this.directory = directory;
     this.store = store;
     this.filler = filler;
-    MetadataImage image = adoptLoneReplicas(Broker.identity(directory), directory.brokerId());
+    MetadataImage image = adoptReplicas(directory.brokerId());
+    this.revival = new ReplicaRevival(directory, store, image);
+    revival.run();
     this.takesStandIns = Features.isUsed(Feature.LOST_BATCHES, image);
     this.plan = makePlan(image);
   }
@@ -142,32 +157,52 @@ public final class DirectoryRepair implements AutoCloseable {
           }
           metadata.restore(state);
         },
-        metadata::apply);
+        entry -> {
+          long newest = store.groups().lastKey();
+          boolean isUnknown = metadata.image().partitionOf(newest) == null;
+          metadata.apply(entry);
+          if (isUnknown && metadata.image().partitionOf(newest) != null) {
+            creationIndex = entry.index();
+          }
+        });
     return metadata.image();
   }
 
   /**
-   * Names the replicas that are alone to the store, which may have lost their ids. Returns the
+   * Names the replicas and their peers to the store, which may have lost them. Returns the
    * metadata.
    */
-  private MetadataImage adoptLoneReplicas(BrokerIdentity identity, int self) {
-    if (directory.formedWith().size() == 1
-        && !RepairNote.knowsOthers(identity, new MetadataStateMachine().image())) {
-      store.adopt(Map.of(METADATA, ReplicaId.of(self, 0)));
-    }
+  private MetadataImage adoptReplicas(int self) {
+    // The founders serve until the metadata is read.
+    store.adopt(
+        Map.of(METADATA, replicaOf(ReplicaId.of(self, 0), directory.formedWith().keySet())));
     MetadataImage image = readMetadata();
-    Map<Long, Integer> lone = new TreeMap<>();
+    Map<Long, NewReplica> replicas = new TreeMap<>();
+    MetadataGroupImage metadata = image.metadataGroup();
+    if (metadata.isManaged()) {
+      replicas.put(
+          METADATA, replicaOf(ReplicaId.of(self, metadata.lifeOf(self)), metadata.voters()));
+    }
     image
         .partitionsByRaftGroup()
         .forEach(
             (raftGroupId, placed) -> {
               int replicaId = placed.partition().replicaOn(self);
-              if (replicaId != 0 && placed.partition().hasOnly(replicaId)) {
-                lone.put(raftGroupId, replicaId);
+              if (replicaId != 0) {
+                replicas.put(raftGroupId, replicaOf(replicaId, placed.partition().target()));
               }
             });
-    store.adopt(lone);
+    store.adopt(replicas);
+    // Otherwise a recovery would not know the newest partitions.
+    store.commitState(creationIndex);
     return image;
+  }
+
+  private static NewReplica replicaOf(int replicaId, Collection<Integer> voters) {
+    Stream<Integer> peers =
+        voters.stream().filter(id -> ReplicaId.broker(id) != ReplicaId.broker(replicaId));
+    return new NewReplica(
+        replicaId, GroupConfig.ofVoters(Stream.concat(Stream.of(replicaId), peers).toList()));
   }
 
   private RepairPlan makePlan(MetadataImage image) {
@@ -187,7 +222,8 @@ public final class DirectoryRepair implements AutoCloseable {
           (journalDamage == null ? "" : journalDamage + "; ")
               + "nothing usable is left of the metadata");
     }
-    if (journalDamage == null && store.stateDamage() == null) {
+    String damage = damage();
+    if (damage.isEmpty()) {
       checkReplicas(image);
       return new RepairPlan(self, "", false, List.of());
     }
@@ -204,7 +240,8 @@ public final class DirectoryRepair implements AutoCloseable {
       }
       boolean isTouched =
           journalDamage != null
-              || replica.isMetadata()
+              || (replica.isMetadata() && store.stateDamage() != null)
+              || store.revived().contains(raftGroupId)
               || replica.outcome() == Outcome.REMOVED
               || !store.groups().containsKey(raftGroupId);
       if (isTouched && !image.isDeleted(raftGroupId)) {
@@ -220,9 +257,15 @@ public final class DirectoryRepair implements AutoCloseable {
             .thenComparing(one -> TopicNames.isInternal(one.topic()))
             .thenComparing(RepairPlan.Replica::topic)
             .thenComparingInt(RepairPlan.Replica::partition));
-    String damage =
-        journalDamage != null ? journalDamage : "the metadata is damaged: " + store.stateDamage();
     return new RepairPlan(self, damage, journalDamage != null, replicas);
+  }
+
+  private String damage() {
+    return Objects.requireNonNullElse(
+        store.journalDamage(),
+        store.stateDamage() == null
+            ? revival.damage()
+            : "the metadata is damaged: " + store.stateDamage());
   }
 
   /** Refuses if the journal is intact, but a replica has damage that only its cluster can mend. */
@@ -273,7 +316,8 @@ public final class DirectoryRepair implements AutoCloseable {
                 .mapToLong(hole -> hole.toIndex() - hole.fromIndex() + 1)
                 .sum(),
         placed != null && TopicCompaction.isOn(placed.topic().config()),
-        filler.gaps(raftGroupId));
+        filler.gaps(raftGroupId),
+        revival.lossOf(raftGroupId));
   }
 
   public RepairPlan plan() {

@@ -38,6 +38,7 @@ public record RepairPlan(int brokerId, String damage, boolean mayLackMore, List<
    * @param lostEntries entries of its log that it is known to lose
    * @param isCompacted whether its topic is compacted
    * @param gaps lost offsets before the end, which readers skip
+   * @param stateLoss what its state may lack, if that is made anew; otherwise empty
    */
   public record Replica(
       long raftGroupId,
@@ -48,7 +49,8 @@ public record RepairPlan(int brokerId, String damage, boolean mayLackMore, List<
       long lostRecords,
       long lostEntries,
       boolean isCompacted,
-      List<GapFiller.Gap> gaps) {
+      List<GapFiller.Gap> gaps,
+      String stateLoss) {
 
     /** All records that it is known to lose. */
     public long allLostRecords() {
@@ -66,7 +68,8 @@ public record RepairPlan(int brokerId, String damage, boolean mayLackMore, List<
         .anyMatch(
             one ->
                 switch (one.outcome()) {
-                  case GOES_ON -> mayLackMore || one.lostEntries() > 0;
+                  case GOES_ON ->
+                      mayLackMore || one.lostEntries() > 0 || !one.stateLoss().isEmpty();
                   case REBUILT -> false;
                   case REMOVED, UNUSABLE -> true;
                 });

@@ -3,7 +3,6 @@ package dev.almadia.cli.server;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import dev.almadia.broker.cluster.core.health.RepairHints;
 import dev.almadia.broker.server.DirectoryRepair;
 import dev.almadia.broker.server.RepairPlan;
 import dev.almadia.broker.server.RepairPlan.Outcome;
@@ -135,7 +134,9 @@ public final class RepairCommand extends ConsoleCommand {
               .collect(Collectors.joining(", ", ", offsets ", ""));
     }
     long changes = one.lostEntries() + one.gaps().size();
-    return changes > 0 ? Units.count(changes, "change") : "none";
+    return changes > 0
+        ? Units.count(changes, "change")
+        : one.stateLoss().isEmpty() ? "none" : "part of its state";
   }
 
   /** What the table cannot say. */
@@ -147,6 +148,16 @@ public final class RepairCommand extends ConsoleCommand {
       notes.add(
           "a failed read may pass: if the disk works again, the broker starts without a repair");
     }
+    plan.replicas().stream()
+        .filter(one -> !one.stateLoss().isEmpty())
+        .forEach(
+            one ->
+                notes.add(
+                    one.topic()
+                        + "/"
+                        + one.partition()
+                        + " gets a new state from its log and its segments: "
+                        + one.stateLoss()));
     if (plan.mayLackMore()) {
       notes.add("the missing bytes may also have held the last writes of any other partition");
     }
@@ -164,8 +175,7 @@ public final class RepairCommand extends ConsoleCommand {
     }
     if (plan.replicas().stream().anyMatch(one -> one.outcome() == Outcome.REBUILT)) {
       notes.add(
-          "a replica that waits is rebuilt if the others have a majority without it; otherwise, as with two replicas, confirm the loss after the start: "
-              + RepairHints.recover(plan.brokerId()));
+          "a replica that waits is rebuilt if the others have a majority without it; otherwise, as with two replicas, confirm the loss after the start, with the unsafe-recover command that 'almadia cluster health' names");
     }
     notes.add("versions up to 0.3.0 cannot open a repaired directory");
     return notes;
@@ -189,6 +199,7 @@ public final class RepairCommand extends ConsoleCommand {
       replica.addProperty("endOffset", one.endOffset());
       replica.addProperty("lostRecords", one.allLostRecords());
       replica.addProperty("lostEntries", one.lostEntries());
+      replica.addProperty("stateLoss", one.stateLoss());
       JsonArray gaps = new JsonArray();
       for (GapFiller.Gap gap : one.gaps()) {
         JsonObject range = new JsonObject();

@@ -578,13 +578,20 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
     if (isHandedOver && applier.isCheckpointDue()) {
       context.rounds.save(this, applier.takeCheckpoint());
       context.lateCheckpoints.remove(this);
-    } else if (applier.hasGrownBy(LateCheckpoints.BYTES_MIN)) {
+    } else if (applier.hasGrownBy(LateCheckpoints.BYTES_MIN) || needsSecondCopy()) {
       context.lateCheckpoints.add(this, context.ticks.now());
     }
     // A start of the log may have waited for that.
     if (goesOn || core.hasEffects()) {
       context.ready(this);
     }
+  }
+
+  /**
+   * Without a peer or a checkpoint, one damaged entry of a vital group would cost all later ones.
+   */
+  private boolean needsSecondCopy() {
+    return isVital && applier.isChanged() && core.groupConfig().isOnly(selfId);
   }
 
   /** Saves a checkpoint out of turn, so that the next start need not replay the log. */

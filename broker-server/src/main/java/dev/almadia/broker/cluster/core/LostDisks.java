@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core;
 
+import dev.almadia.broker.cluster.core.health.Obstacles;
+import dev.almadia.broker.cluster.core.health.RepairHints;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
 
 /**
  * Which disks and replicas an unsafe recovery may treat as lost. A named broker that is down loses
@@ -163,7 +166,7 @@ public record LostDisks(
               + (reportOf(raftGroupId, broker).getConfig().isEmpty()
                   ? startHint(raftGroupId) + "; or "
                   : "")
-              + "name that broker as lost too";
+              + nameHint(raftGroupId);
     }
     return replicaOn(raftGroupId, broker) == replicaId
         ? who + " has not opened its replica yet; recover again when it has"
@@ -180,13 +183,25 @@ public record LostDisks(
         .getOrDefault(raftGroupId, ReplicaReport.getDefaultInstance());
   }
 
+  /** The command that also names each broker with a damaged replica of a Raft group. */
+  String nameHint(long raftGroupId) {
+    NavigableSet<Integer> all = new TreeSet<>(named);
+    reports.keySet().stream().filter(broker -> isDamaged(raftGroupId, broker)).forEach(all::add);
+    return "name that broker as lost too: " + Obstacles.recover(List.copyOf(all));
+  }
+
   /** How a replica that did not start can keep its intact records. */
   String startHint(long raftGroupId) {
-    return (raftGroupId != MetadataImage.METADATA_GROUP
-                && Features.isUsed(Feature.LOST_BATCHES, image)
-            ? "run 'almadia partitions give-up', or "
+    PartitionOfTopic placed = image.partitionOf(raftGroupId);
+    boolean hasRanges =
+        reports.keySet().stream()
+            .anyMatch(broker -> reportOf(raftGroupId, broker).getDamageCount() > 0);
+    return (placed != null && hasRanges && Features.isUsed(Feature.LOST_BATCHES, image)
+            ? "run '" + RepairHints.giveUp(placed) + "', or "
             : "")
-        + "stop that broker and run 'almadia repair'";
+        + "stop that broker and run '"
+        + RepairHints.repair("DIR")
+        + "'";
   }
 
   /** The replica that the metadata expects on a broker's registered disk; 0 for none. */

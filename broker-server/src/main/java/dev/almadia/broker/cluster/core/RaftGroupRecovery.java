@@ -167,7 +167,10 @@ public record RaftGroupRecovery(
       }
       if (best.report().getHeld() && !disks.named().contains(best.brokerId())) {
         doubts.add(
-            "broker " + best.brokerId() + " has a repaired replica; name that broker as lost too");
+            "broker "
+                + best.brokerId()
+                + " has a repaired replica; "
+                + disks.nameHint(raftGroupId));
       }
       // A copy may not have reached the entries that name the present members.
       judge(
@@ -184,6 +187,11 @@ public record RaftGroupRecovery(
       }
       if (!doubts.isEmpty()) {
         return isNamed() ? none(doubts.get(0)) : null;
+      }
+      if (best.report().getHeld() && best.report().getSegments().getRemade()) {
+        // The winner's next entries would not fit the state of another replica.
+        usable.keySet().stream().filter(id -> id != best.replicaId()).forEach(unusable::add);
+        usable.keySet().removeAll(unusable);
       }
       List<Integer> voters =
           usable.keySet().stream()
@@ -208,7 +216,7 @@ public record RaftGroupRecovery(
                 + stopped.endOffset()
                 + " in a replica that did not start; "
                 + disks.startHint(raftGroupId)
-                + ", and recover again; to drop those records, delete the topic");
+                + ", which keeps what it can read");
       }
       if (!doubts.isEmpty()) {
         return none(doubts.get(0));
@@ -324,6 +332,9 @@ public record RaftGroupRecovery(
           + best.report().getLastTerm()
           + lostOffsets(best)
           + lostSegments()
+          + (placed == null && best.report().getCommitIndex() < best.report().getLastIndex()
+              ? "; this plan may lack the newest partitions, so recover again if one stays without a leader"
+              : "")
           + (raftGroupId == MetadataImage.METADATA_GROUP
                   && !Features.isUsed(Feature.SKIPPED_IDS, disks.image())
               ? "; below feature level 3, its etags and ids are given again"

@@ -17,6 +17,7 @@ import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.ReplacedLog;
 import dev.almadia.internal.v1.ReplicaReport;
+import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.GroupConfigCodec;
@@ -287,6 +288,26 @@ class RecoveryPlanTest {
     change(3, report -> report.setLastIndex(9).setEndOffset(8));
     assertThat(first(3).action()).isEqualTo(RECOVER_ACTION_NONE);
     assertThat(first(3).loss()).contains("before offset 8", "almadia repair");
+  }
+
+  @Test
+  void aWinnerWithARemadeStateKeepsNoOtherState() {
+    image = plain(3, 1, 2, 3);
+    repaired(1, 1, 200);
+    change(1, report -> report.setSegments(SegmentReport.newBuilder().setRemade(true)));
+    has(GROUP, 3, THREE, 1, 10);
+
+    assertThat(first(1, 2).voters()).containsExactly(1);
+    assertThat(first(1, 2).unusable()).containsExactly(3);
+  }
+
+  @Test
+  void aRefusalNamesAllBrokersWithRepairedReplicas() {
+    image = plain(3, 1, 2, 3);
+    List.of(1, 2, 3).forEach(broker -> repaired(broker, 1, 9));
+
+    assertThat(first(1).loss())
+        .endsWith("almadia partitions unsafe-recover --lost 1,2,3 --dry-run");
   }
 
   private void repaired(int broker, long term, long index) {

@@ -11,6 +11,8 @@ import dev.almadia.v1.DamagedRange;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.Severity;
 import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
 
 /** Tells operators what a replica cannot read, and what is still served. Pure. */
 public final class DamageFindings {
@@ -28,7 +30,11 @@ public final class DamageFindings {
 
   /** The finding for a replica that has a {@link #problemOf problem}. */
   public static Finding ofPartition(
-      MetadataImage image, PartitionOfTopic placed, int brokerId, ReplicaReport report) {
+      MetadataImage image,
+      PartitionOfTopic placed,
+      int brokerId,
+      SortedMap<Integer, ReplicaReport> replicas) {
+    ReplicaReport report = Objects.requireNonNull(replicas.get(brokerId));
     boolean serves = report.getProblem().isEmpty() && !report.getBlocked();
     return critical()
         .setResource(placed.resource() + "/replicas/" + brokerId)
@@ -45,8 +51,12 @@ public final class DamageFindings {
                 + problemOf(report))
         .setHint(
             report.getDamageList().isEmpty() || report.getHeld()
-                ? RepairHints.ofPartition(brokerId)
-                : RepairHints.ofEntries(image, placed))
+                ? RepairHints.ofPartition(placed, report, replicas)
+                : RepairHints.ofEntries(image, placed)
+                    + (report.getProblem().isEmpty() || replicas.size() == 1
+                        ? ""
+                        : "; if the partition stays without a leader: "
+                            + RepairHints.recoverAll(replicas)))
         .build();
   }
 

@@ -5,6 +5,13 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.internal.v1.Obstacle;
+import dev.almadia.internal.v1.ReplicaReport;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** The ways out for damaged replicas and directories. Each text is true on any broker. Pure. */
 public final class RepairHints {
@@ -20,12 +27,66 @@ public final class RepairHints {
 
   /** The command that plans to go on without a broker's replicas. */
   public static String recover(int brokerId) {
-    return "almadia partitions unsafe-recover --lost " + brokerId + " --dry-run";
+    return Obstacles.recover(List.of(brokerId));
   }
 
-  public static String ofPartition(int brokerId) {
-    return "check the disk; the replica is rebuilt once the others have a majority without it, so start them; if they cannot have one: "
-        + recover(brokerId);
+  /** Whether a replica's own disk has enough for a new state. Other partitions need a recovery. */
+  public static boolean canRemakeState(PartitionOfTopic placed) {
+    return !MetadataImage.isCoordinator(placed.partition().raftGroupId())
+        && !TopicTiering.wasEverOn(placed.topic().config());
+  }
+
+  /**
+   * The way out for a replica that is out of service.
+   *
+   * @param replicas the reports of the partition, by broker
+   */
+  static String ofPartition(
+      PartitionOfTopic placed, ReplicaReport own, SortedMap<Integer, ReplicaReport> replicas) {
+    boolean isAlone = placed.partition().present().size() == 1;
+    if (isAlone && own.getHeld()) {
+      return "wait, because it goes on by itself; if this lasts, the broker's log says why";
+    }
+
+    boolean needsRepair =
+        canRemakeState(placed)
+            && own.getConfig().isEmpty()
+            && own.getEndOffset() > 0
+            && replicas.values().stream()
+                .allMatch(
+                    one -> one.getConfig().isEmpty() || one.getEndOffset() < own.getEndOffset());
+    return "check the disk; "
+        + (isAlone
+            ? "if it stays"
+            : "the replica is rebuilt once the others have a majority without it, so start them; if they cannot have one")
+        + (needsRepair
+            ? ", stop this broker, and run: " + repair("DIR")
+            : ": " + recoverAll(replicas));
+  }
+
+  /** The recovery that names each broker whose replica is out of service. */
+  static String recoverAll(SortedMap<Integer, ReplicaReport> replicas) {
+    return Obstacles.recover(
+        replicas.entrySet().stream()
+            .filter(one -> !one.getValue().getProblem().isEmpty())
+            .map(Map.Entry::getKey)
+            .toList());
+  }
+
+  /** Each broker knows only of its own damaged metadata, but a recovery must name them all. */
+  public static SortedMap<Integer, Obstacle> joined(Map<Integer, Obstacle> obstacles) {
+    SortedMap<Integer, Obstacle> all = new TreeMap<>(obstacles);
+    List<Integer> damaged =
+        all.entrySet().stream()
+            .filter(one -> one.getValue().getHint().endsWith(recover(one.getKey())))
+            .map(Map.Entry::getKey)
+            .toList();
+    all.replaceAll(
+        (broker, one) ->
+            one.toBuilder()
+                .setHint(one.getHint().replace(recover(broker), Obstacles.recover(damaged)))
+                .build());
+    return all;
   }
 
   /**

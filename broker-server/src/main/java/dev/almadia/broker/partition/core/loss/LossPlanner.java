@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  * apply the same gap, and the plan's notes say what that may cost.
  */
 public final class LossPlanner {
-  private static final String RECOVER =
-      "; 'almadia partitions unsafe-recover --dry-run' shows what a recovery would keep";
+  private static final String REPAIR =
+      "; stop a broker that has this entry, and run: almadia repair --data DIR";
 
   private record Lost(EntryHeader header, long firstOffset, String cause, @Nullable Entry remade) {
     long index() {
@@ -96,7 +96,7 @@ public final class LossPlanner {
       } else if (entry != null) {
         EntryHeader header = remains.headerOf(entry);
         if (header == null) {
-          return refuse(index, "it ends the log, and no replica knows its offsets" + RECOVER);
+          return refuse(index, "it ends the log, and no replica knows its offsets" + REPAIR);
         }
         lost.add(
             new Lost(
@@ -142,7 +142,7 @@ public final class LossPlanner {
       return null;
     }
     if (one.header().kind() == EntryKind.CONFIG && one.index() >= newestConfig.getConfigIndex()) {
-      return "it names the partition's members, and no running replica knows them" + RECOVER;
+      return "it names the partition's members, and no running replica knows them" + REPAIR;
     }
     // With the stand-in its log could win an election, by the majority of an older configuration.
     int behind =
@@ -162,7 +162,7 @@ public final class LossPlanner {
           + ", and a trim up to there ends the damage";
     }
     if (!isInState(one) && one.mayBe(EntryKind.CONTROL) && newestState.getSegmentsChanged()) {
-      return "it may list segments, whose intact files would be deleted" + RECOVER;
+      return "it may list segments, whose intact files would be deleted" + REPAIR;
     }
     return null;
   }

@@ -241,7 +241,7 @@ public final class PartitionMachine implements StateMachine {
    * @throws NewerVersionException if its content is unknown: skipping it could admit what it fences
    * @throws IllegalStateException if it is malformed: the checksum held, so its leader had a defect
    */
-  private static PartitionControl controlOf(Entry entry) {
+  static PartitionControl controlOf(Entry entry) {
     try {
       PartitionControl control = PartitionControl.parseFrom(entry.payload());
       if (!control.getUnknownFields().isEmpty()) {

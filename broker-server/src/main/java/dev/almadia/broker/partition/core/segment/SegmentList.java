@@ -20,6 +20,9 @@ public final class SegmentList {
   /** Keeps the checkpoint at about 10 MB. A partition with so many segments rolls no more. */
   public static final int SEGMENTS_MAX = 100_000;
 
+  /** A repair that makes the state anew skips so many versions, which may have been used. */
+  public static final long REMADE_VERSIONS = 1L << 32;
+
   private final SegmentListState state;
 
   /** The size of the segments before each one, and of all at the end. */
@@ -101,6 +104,11 @@ public final class SegmentList {
 
   public boolean isEmpty() {
     return state.getSegmentsCount() == 0;
+  }
+
+  /** Whether a repair has ever made the partition's state anew. */
+  public boolean isRemade() {
+    return version() >= REMADE_VERSIONS;
   }
 
   public boolean isFull() {
