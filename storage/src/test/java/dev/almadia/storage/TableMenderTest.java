@@ -299,17 +299,17 @@ class TableMenderTest {
   }
 
   @Test
-void aFlippedBitOfTheMetadataCostsNothing() {
- store.write(synced(create(0)));
- store.write(synced(append(0, entries(0, 1, 1, 9, BYTES), 9)));
- PayloadWork.flush(store.opened());
- Image.flip(newestTable(store.opened().files().logOf(0)), 100);
+  void aFlippedBitOfTheMetadataCostsNothing() {
+    store.write(synced(create(0)));
+    store.write(synced(append(0, entries(0, 1, 1, 9, BYTES), 9)));
+    PayloadWork.flush(store.opened());
+    Image.flip(newestTable(store.opened().files().logOf(0)), 100);
 
- scrubAndMend();
- assertThat(store.read(0, 1, 9, Long.MAX_VALUE)).hasSize(9);
-}
+    scrubAndMend();
+    assertThat(store.read(0, 1, 9, Long.MAX_VALUE)).hasSize(9);
+  }
 
-@Test
+  @Test
   void aHoleIsFilledOnceTheDeviceDeliversItsBytes() {
     Path table = newestTable(LOG);
     long position = beforePayload(table, 0);

@@ -50,18 +50,15 @@ public final class RepairHints {
 
     boolean needsRepair =
         canRemakeState(placed)
-            && own.getConfig().isEmpty()
-            && own.getEndOffset() > 0
-            && replicas.values().stream()
-                .allMatch(
-                    one -> one.getConfig().isEmpty() || one.getEndOffset() < own.getEndOffset());
+            && replicas.values().stream().allMatch(one -> one.getConfig().isEmpty());
     return "check the disk; "
         + (isAlone
             ? "if it stays"
             : "the replica is rebuilt once the others have a majority without it, so start them; if they cannot have one")
         + (needsRepair
-            ? ", stop this broker, and run: " + repair("DIR")
-            : ": " + recoverAll(replicas));
+            ? ", stop this broker, and run: " + repair("DIR") + "; if that cannot mend it: "
+            : ": ")
+        + recoverAll(replicas);
   }
 
   /** The recovery that names each broker whose replica is out of service. */
