@@ -105,10 +105,10 @@ class Disk:
         table = self.own_table("headers")
         return self.hit(table.path, middle(table.blocks[0]), (each for each in self.template.records if each.generation == self.generation))
 
-    def newest_table(self, family: str, topics: Sequence[str]) -> Hit:
+    def newest_table(self, family: str) -> Hit:
         """The rows of older files are superseded."""
         table = self.tables(family)[-1]
-        return self.hit(table.path, middle(table.blocks[0]), (record for record in self.template.records if record.topic in topics))
+        return self.hit(table.path, middle(table.blocks[0]))
 
     def manifest(self, part: str) -> Hit:
         file = self.file("store/MANIFEST-*")
@@ -156,9 +156,9 @@ PARTS = {
     "log-footer": Part("log table: magic number in the footer", lambda disk: disk.log_table("footer")),
     "metadata-log": Part("log table of the metadata", Disk.metadata_table),
     "headers": Part("table of `headers`", Disk.headers_table),
-    "meta": Part("table of `meta`", lambda disk: disk.newest_table("meta", []), is_vital=True),
-    "state": Part("table of `state`", lambda disk: disk.newest_table("state", ["compacted", "trimmed"])),
-    "shares": Part("table of shares", lambda disk: disk.newest_table("default", [])),
+    "meta": Part("table of `meta`", lambda disk: disk.newest_table("meta"), is_vital=True),
+    "state": Part("table of `state`", lambda disk: disk.newest_table("state"), is_vital=True),
+    "shares": Part("table of shares", lambda disk: disk.newest_table("default")),
     "manifest-length": Part("`MANIFEST`: length of a record", lambda disk: disk.manifest("length"), is_vital=True),
     "manifest-body": Part("`MANIFEST`: body of a record", lambda disk: disk.manifest("body"), is_vital=True),
     "current": Part("`CURRENT`", lambda disk: disk.small_file("store/CURRENT"), is_vital=True),

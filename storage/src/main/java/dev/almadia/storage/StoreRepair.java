@@ -252,7 +252,15 @@ public final class StoreRepair implements AutoCloseable {
         throw newer(found.newer());
       }
       if (log == null || state == null) {
-        groups.put(groupId, new Group(found.selfId(), false, 0, 0, 0, found.damage()));
+        groups.put(
+            groupId,
+            new Group(
+                found.selfId(),
+                false,
+                0,
+                0,
+                0,
+                copies.withRealPaths(String.valueOf(found.damage()))));
         continue;
       }
       if (groupId == stateGroup) {

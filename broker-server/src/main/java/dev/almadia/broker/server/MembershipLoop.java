@@ -341,6 +341,7 @@ final class MembershipLoop implements AutoCloseable {
             : rebuild.problem(),
         isBlocked ? RepairHints.ofMetadataEntries(isAlone) : rebuild.hint(!isAlone),
         joining != null && joining.isFormerDisk(),
+        view != null && view.config().isOnly(view.selfId()),
         followsMetadataLeader(),
         joining == null ? 0 : joining.leaderOfOthers(),
         voters.stream().filter(voter -> !broker.isReachable(voter)).toList(),

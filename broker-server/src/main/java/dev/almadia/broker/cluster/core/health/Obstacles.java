@@ -33,6 +33,7 @@ public final class Obstacles {
    * @param problem why its replica is out of service; null if it works
    * @param problemHint the way out of that problem
    * @param isFormerDisk whether another disk has replaced the one that it runs on
+   * @param isAlone whether it is the only voter, and so elects itself
    * @param hasLeader whether its replica hears a leader
    * @param leaderOfOthers the leader that other brokers name; 0 for none
    * @param silentVoters voters to which it has no link
@@ -42,6 +43,7 @@ public final class Obstacles {
       @Nullable String problem,
       String problemHint,
       boolean isFormerDisk,
+      boolean isAlone,
       boolean hasLeader,
       int leaderOfOthers,
       List<Integer> silentVoters,
@@ -147,7 +149,7 @@ public final class Obstacles {
         STARTING,
         brokerId,
         "has found no metadata leader since it started",
-        noLeaderHint(metadata.silentVoters()));
+        metadata.isAlone() ? WAIT : noLeaderHint(metadata.silentVoters()));
   }
 
   /** The broker's metadata needs a newer version. */
