@@ -7,6 +7,7 @@ import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.QuorumMath;
 import dev.almadia.raft.core.config.ReplicaId;
+import dev.almadia.v1.DamagedRange;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -76,10 +77,23 @@ public final class OtherCopies {
     return own != null && votes(own);
   }
 
-  /** Whether usable replicas are a majority, and one of them knows of no damage in its log. */
+  /** Whether usable replicas are a majority, and one of them has a whole log. */
   boolean suffice() {
-    return isQuorum(report -> report.getProblem().isEmpty())
-        && voting.keySet().stream().anyMatch(id -> isVoter(id) && hasIntactLog(reportOf(id)));
+    return isQuorum(report -> report.getProblem().isEmpty()) && wholeVoters().findAny().isPresent();
+  }
+
+  /** A voter that lags behind an entry which the others cannot read may never get it. */
+  private Stream<Integer> wholeVoters() {
+    long damagedIndex =
+        voting.values().stream()
+            .flatMap(report -> report.getDamageList().stream())
+            .mapToLong(DamagedRange::getLastIndex)
+            .max()
+            .orElse(0);
+    long neededIndex = Math.min(damagedIndex, lastIndex());
+    return voting.keySet().stream()
+        .filter(id -> isVoter(id) && hasIntactLog(reportOf(id)))
+        .filter(id -> reportOf(id).getLastIndex() >= neededIndex);
   }
 
   /**
@@ -96,8 +110,7 @@ public final class OtherCopies {
     if (!isQuorum(report -> !losesVote || hasIntactLog(report))) {
       return List.of();
     }
-    return voting.keySet().stream()
-        .filter(id -> isVoter(id) && hasIntactLog(reportOf(id)))
+    return wholeVoters()
         .filter(id -> reportOf(id).getSegments().getMissing() == 0)
         .sorted(Comparator.comparingLong(id -> -reportOf(id).getCommitIndex()))
         .toList();
