@@ -17,7 +17,6 @@ import dev.almadia.broker.routing.LeaderCache;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.core.config.MemberTarget;
 import dev.almadia.raft.core.config.ReplicaId;
-import dev.almadia.raft.core.log.RestoredLog;
 import dev.almadia.raft.shard.GroupSpec;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.RaftGroups;
@@ -44,7 +43,7 @@ import java.util.TreeMap;
  */
 final class PartitionManager implements MetadataListener {
 
-  /** Stands in for the id of a replica that does not run because it is damaged. */
+  /** Stands in for the id of a replica that is unreadable, forgotten, or of a newer version. */
   private static final int DAMAGED = -1;
 
   /** A forgotten replica that starts again skips so many terms, like a forced one. */
@@ -66,9 +65,6 @@ final class PartitionManager implements MetadataListener {
    * seen.
    */
   private final Map<Long, Integer> damaged = new TreeMap<>();
-
-  /** The stored ids of the replicas that were found damaged at startup, by Raft group. */
-  private final Map<Long, Integer> resumable = new TreeMap<>();
 
   /** The newest metadata image. */
   // Written by the shard thread, read by any.
@@ -110,17 +106,14 @@ final class PartitionManager implements MetadataListener {
       if (raftGroup.groupId() == MetadataImage.METADATA_GROUP) {
         continue;
       }
-      RestoredLog log = raftGroup.log();
-      if (log == null) {
-        resumable.put(raftGroup.groupId(), raftGroup.selfId());
-      }
-      int selfId = log == null ? DAMAGED : log.selfId();
+      int selfId =
+          raftGroup.selfId() == 0 || raftGroup.newer() != null ? DAMAGED : raftGroup.selfId();
       running.put(raftGroup.groupId(), selfId);
       // A restored Raft group has its own configuration; the one given here is not looked at.
       raft.open(
           new GroupSpec(
               raftGroup.groupId(),
-              log == null ? self : selfId,
+              selfId == DAMAGED ? self : selfId,
               GroupConfig.UNKNOWN,
               true,
               false,
@@ -233,7 +226,7 @@ final class PartitionManager implements MetadataListener {
     for (PartitionImage partition : topic.partitions()) {
       long raftGroupId = partition.raftGroupId();
       int wanted = partition.replicaOn(self);
-      int present = presentIn(raftGroupId);
+      int present = running.getOrDefault(raftGroupId, 0);
       if (present == DAMAGED && isGivenUp(raftGroupId, wanted)) {
         // The store begins a damaged Raft group anew as a later life, in one write.
         running.remove(raftGroupId);
@@ -257,19 +250,6 @@ final class PartitionManager implements MetadataListener {
             new MemberTarget(partition.targetRevision(), partition.target(), List.of()));
       }
     }
-  }
-
-  /** The id of the local replica; 0 for none. A damaged one may have started after a repair. */
-  private int presentIn(long raftGroupId) {
-    int known = running.getOrDefault(raftGroupId, 0);
-    GroupView view = known == DAMAGED ? raft.view(raftGroupId) : null;
-    if (view == null || view.selfId() != resumable.getOrDefault(raftGroupId, 0)) {
-      return known;
-    }
-    running.put(raftGroupId, view.selfId());
-    damaged.remove(raftGroupId);
-    resumable.remove(raftGroupId);
-    return view.selfId();
   }
 
   /**
@@ -364,7 +344,7 @@ final class PartitionManager implements MetadataListener {
   }
 
   private void destroy(long raftGroupId) {
-    int replicaId = presentIn(raftGroupId);
+    int replicaId = running.getOrDefault(raftGroupId, 0);
     running.remove(raftGroupId);
     partitions.closed(raftGroupId);
     coordinators.closed(raftGroupId);

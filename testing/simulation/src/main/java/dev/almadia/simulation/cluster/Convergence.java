@@ -203,7 +203,7 @@ public final class Convergence {
         boolean isWanted =
             stored.groupId() == MetadataImage.METADATA_GROUP
                 || (placed != null && placed.partition().target().contains(stored.selfId()));
-        if (!stored.isDestroyed() && !isWanted && !cluster.keepsRemains(id, stored)) {
+        if (!stored.isDestroyed() && !isWanted) {
           return "broker "
               + id
               + " still holds "

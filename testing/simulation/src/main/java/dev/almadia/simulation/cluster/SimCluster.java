@@ -3,7 +3,6 @@ package dev.almadia.simulation.cluster;
 
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.server.RunningBroker;
@@ -15,7 +14,6 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.simulation.check.Invariants;
 import dev.almadia.simulation.check.Violations;
 import dev.almadia.simulation.disk.SimDisk;
-import dev.almadia.simulation.disk.StoredGroup;
 import dev.almadia.simulation.kernel.EventLoop;
 import dev.almadia.simulation.kernel.SimClock;
 import dev.almadia.simulation.kernel.SimProcess;
@@ -200,17 +198,6 @@ public final class SimCluster {
       }
     }
     return newest;
-  }
-
-  /** Whether a broker keeps only the remains of a replica that was damaged and has moved away. */
-  public boolean keepsRemains(int id, StoredGroup stored) {
-    RunningBroker running = broker(id).running();
-    PartitionOfTopic placed = image().partitionOf(stored.groupId());
-    return stored.groupId() != MetadataImage.METADATA_GROUP
-        && (placed == null || !placed.partition().wants(id))
-        && running != null
-        && running.raft().view(stored.groupId()) == null
-        && running.raft().problem(stored.groupId()) != null;
   }
 
   /**

@@ -87,9 +87,6 @@ final class CopyChecks {
       SimDisk disk = cluster.broker(id).disk();
       RunningBroker running = cluster.broker(id).running();
       for (StoredGroup log : disk.groups()) {
-        if (cluster.keepsRemains(id, log)) {
-          continue;
-        }
         long groupId = log.groupId();
         String where = "broker " + id + ", group " + groupId;
         if (!log.badIndexes().isEmpty()) {
