@@ -406,7 +406,9 @@ public final class RocksLogStore implements LogStore {
   public Optional<LogExtent> extent(long groupId) {
     return Optional.ofNullable(groups.states().get(groupId))
         .filter(state -> !state.meta().destroyed())
-        .map(state -> new LogExtent(state.firstIndex(), state.lastIndex()));
+        .map(
+            state ->
+                new LogExtent(state.firstIndex(), state.lastIndex(), state.meta().commitIndex()));
   }
 
   @Override

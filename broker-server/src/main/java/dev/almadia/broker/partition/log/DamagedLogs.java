@@ -14,6 +14,7 @@ import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.Damage;
+import dev.almadia.raft.store.LogExtent;
 import dev.almadia.raft.store.LogStore;
 import dev.almadia.raft.store.Probe;
 import dev.almadia.raft.store.StoreException;
@@ -115,8 +116,19 @@ public final class DamagedLogs {
             termAt(raftGroupId, whole.fromIndex() - 1),
             witness.term() > 0 ? witness.term() : store.term(raftGroupId),
             witness,
-            view == null ? 0 : view.term(),
-            view == null ? 0 : Math.min(view.commitIndex(), view.durableIndex())));
+            termOf(raftGroupId, view),
+            commitIndexOf(raftGroupId, view)));
+  }
+
+  long termOf(long raftGroupId, @Nullable GroupView view) {
+    return view == null ? store.term(raftGroupId) : view.term();
+  }
+
+  /** Beyond the durable index, the store may still hold entries that were replaced. */
+  long commitIndexOf(long raftGroupId, @Nullable GroupView view) {
+    return view == null
+        ? store.extent(raftGroupId).map(LogExtent::commitIndex).orElse(0L)
+        : Math.min(view.commitIndex(), view.durableIndex());
   }
 
   /**

@@ -51,10 +51,9 @@ public final class EntryDonor {
     ReadEntriesResponse.Builder answer =
         ReadEntriesResponse.newBuilder().setReplicaId(broker.raft().replicaId(raftGroupId));
     GroupView view = broker.raft().view(raftGroupId);
-    if (view != null) {
-      // Beyond the durable index, the store may still hold entries that were replaced.
-      answer.setTerm(view.term()).setCommitIndex(Math.min(view.commitIndex(), view.durableIndex()));
-    }
+    answer
+        .setTerm(logs.termOf(raftGroupId, view))
+        .setCommitIndex(logs.commitIndexOf(raftGroupId, view));
     long witnessTerm = logs.termAt(raftGroupId, request.getWitnessIndex());
     long toIndex = index + Math.min(request.getToIndex() - index, ENTRIES_MAX - 1);
     Deadline end = broker.deadlineAfter(READ_MS_MAX);

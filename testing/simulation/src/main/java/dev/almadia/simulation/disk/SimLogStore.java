@@ -276,7 +276,8 @@ public final class SimLogStore implements LogStore {
 
   @Override
   public Optional<LogExtent> extent(long groupId) {
-    return present(groupId).map(group -> new LogExtent(group.firstIndex(), group.lastIndex()));
+    return present(groupId)
+        .map(group -> new LogExtent(group.firstIndex(), group.lastIndex(), group.commitIndex()));
   }
 
   @Override

@@ -29,7 +29,7 @@ public final class CopyChoice {
    * @param termMin no entry of the range has a lower term
    * @param termMax no entry of the range has a higher term
    * @param witness one of its entries, at or behind the end of the range
-   * @param term its current term, if it runs
+   * @param term its current term
    */
   public record Own(long termMin, long termMax, EntryId witness, long term, long commitIndex) {}
 
