@@ -29,7 +29,7 @@ final class DamagedTables {
   private static final String TABLES = "tables-to-mend";
 
   private static final String HOLES = "holes";
-  private static final String FOLDER = SetAside.FOLDER_PREFIX + "tables";
+  private static final String FOLDER = SetAside.TABLES;
 
   /** So many files stay set aside although no log lacks an entry of them. */
   private static final int UNNEEDED_FILES_MAX = 4;

@@ -366,7 +366,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Stores a file of a replaced replica durably, in a set-aside folder. */
   public void keepReplaced(String name, byte[] content) {
-    Path folder = path.resolve(SetAside.FOLDER_PREFIX + "replicas");
+    Path folder = path.resolve(SetAside.REPLICAS);
     try {
       SafeFiles.createPrivateDirectory(folder);
       SafeFiles.syncDirectory(path);

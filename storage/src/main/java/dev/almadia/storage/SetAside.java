@@ -15,6 +15,8 @@ import java.util.stream.Stream;
  */
 final class SetAside {
   static final String FOLDER_PREFIX = "set-aside-";
+  static final String TABLES = FOLDER_PREFIX + "tables";
+  static final String REPLICAS = FOLDER_PREFIX + "replicas";
   private static final String PLAN_FILE = "almadia-set-aside.plan";
   private static final String LOCK_FILE = "almadia.lock";
 
@@ -31,7 +33,9 @@ final class SetAside {
     try (Stream<Path> found = Files.list(directory)) {
       for (Path one : found.toList()) {
         String name = one.getFileName().toString();
-        folders += name.startsWith(FOLDER_PREFIX) ? 1 : 0;
+        // These two hold single files, and tell of no failed start.
+        boolean isStanding = name.equals(TABLES) || name.equals(REPLICAS);
+        folders += name.startsWith(FOLDER_PREFIX) && !isStanding ? 1 : 0;
         if (!stays(name)) {
           try (Stream<Path> files = Files.walk(one)) {
             bytes += files.mapToLong(file -> file.toFile().length()).sum();

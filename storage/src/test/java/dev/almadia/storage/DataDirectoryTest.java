@@ -251,6 +251,17 @@ class DataDirectoryTest {
   }
 
   @Test
+  void foldersOfSingleFilesDoNotCountAsSetAsideDirectories() throws IOException {
+    try (DataDirectory directory = DataDirectory.open(temp, 7)) {
+      directory.keepReplaced("log", new byte[1]);
+      Files.createDirectory(temp.resolve(SetAside.TABLES));
+      Files.createDirectory(temp.resolve("set-aside-1"));
+
+      assertThat(directory.usage().asideFolders()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void whatItHeldIsSetAsideAndItBeginsAnew() throws IOException {
     UUID before;
     Path folder;
