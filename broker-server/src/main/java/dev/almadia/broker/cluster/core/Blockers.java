@@ -269,6 +269,16 @@ final class Blockers {
       }
       return;
     }
+    if (report != null
+        && !partition.leaving().isEmpty()
+        && partition.leaving().stream().noneMatch(report.config()::has)) {
+      add(
+          placed.resource(),
+          "CHANGE_UNDER_WAY",
+          "its old replicas are kept until the others are known to have all records",
+          "it continues when a majority of those is connected, and one has read its copy; 'almadia cluster health' names damage that prevents this");
+      return;
+    }
     add(
         placed.resource(),
         "CHANGE_UNDER_WAY",
