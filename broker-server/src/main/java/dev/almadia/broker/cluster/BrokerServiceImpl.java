@@ -105,6 +105,10 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   public void registerBroker(
       RegisterBrokerRequest request, StreamObserver<RegisterBrokerResponse> out) {
     PeerIdentity.checkCaller(request.getBroker().getBrokerId()).require();
+    // A broker with damaged metadata never sees its registration, and keeps repeating it.
+    BrokerImage present = context.image().brokers().get(request.getBroker().getBrokerId());
+    boolean isRepeated = present != null && present.matches(request.getBroker());
+
     Answers.sendWhenDone(
         out,
         changes.start(
@@ -112,7 +116,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
                 BrokerServiceGrpc.getRegisterBrokerMethod(),
                 request,
                 image -> admissions.register(image, request.getBroker()),
-                false,
+                isRepeated,
                 false,
                 (image, command, index) -> Admissions.responseTo(request.getBroker(), image),
                 (image, answer) -> {

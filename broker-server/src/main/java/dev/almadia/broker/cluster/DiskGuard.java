@@ -81,6 +81,14 @@ public final class DiskGuard {
     return freeBytes < reserveBytes();
   }
 
+  /**
+   * Repairs may use half of the reserve that the store does not need. A replica that waits for an
+   * entry applies no trim, so it could free no space.
+   */
+  public boolean hasRoomForRepairs() {
+    return !isLow() || freeBytes > space.neededBytes() / 2 + reserveBytes() / 2;
+  }
+
   /** Refuses with DISK_FULL while the free space is below the reserve. */
   public Decision<Ok> checkWrite() {
     long leftBytes = freeBytes;

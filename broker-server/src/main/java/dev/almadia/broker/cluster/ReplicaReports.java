@@ -181,7 +181,7 @@ final class ReplicaReports {
           context.raft().views().stream()
               .map(GroupView::groupId)
               .collect(Collectors.toCollection(TreeSet::new));
-      seen.addAll(context.image().partitionsByRaftGroup().keySet());
+      seen.addAll(context.raft().withProblem());
       seen.forEach(raftGroup -> addReport(answer, raftGroup));
       if (request.getLastEntries()) {
         return lastEntries.addTo(answer.putAllHeardEnds(context.heardEnds().all()));

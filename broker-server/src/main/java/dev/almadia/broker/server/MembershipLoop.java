@@ -110,7 +110,7 @@ final class MembershipLoop implements AutoCloseable {
                 broker.partitions(),
                 peers.forwarder(),
                 peers.directory()::wanted,
-                partitions::isCaughtUp),
+                disk::hasRoomForRepairs),
             broker.identity(),
             platform.noteThread());
     lone = new LoneReplicas(broker, parts.repairs(), partitions::isCaughtUp);
@@ -208,7 +208,8 @@ final class MembershipLoop implements AutoCloseable {
         platform.timers(),
         TURN_MS,
         () -> {
-          peers.detectFailures();
+          peers.detectFailures(
+              rebuild.problem() != null || broker.raft().isBlocked(MetadataImage.METADATA_GROUP));
           if (Features.isUsed(Feature.SLEEPING_GROUPS, broker.image())) {
             broker.node().allowSleep();
           }
@@ -224,7 +225,7 @@ final class MembershipLoop implements AutoCloseable {
           }
           moves.turn();
           if (raftStarted) {
-            repairs.turn();
+            repairs.turn(joining.metadataLife());
           }
           if (!repairs.mayHeal(MetadataImage.METADATA_GROUP)) {
             rebuild.turn(

@@ -157,12 +157,23 @@ final class PeerConnections implements AutoCloseable {
     links.recheck();
   }
 
-  /** Runs one turn of the failure detector. Timer thread. */
-  void detectFailures() {
+  /**
+   * Runs one turn of the failure detector. Timer thread.
+   *
+   * @param isMetadataDamaged the image may then lack this broker, which repairs and recoveries must
+   *     still reach
+   */
+  void detectFailures(boolean isMetadataDamaged) {
     List<Integer> others = new ArrayList<>(images.get().brokers().keySet());
     // A broker has nothing to serve before it is a member.
     boolean isMember = others.remove(Integer.valueOf(self));
     failureDetector.turn(isMember ? others : List.of(), links);
+    if (!isMember && isMetadataDamaged) {
+      for (int brokerId : directory.wanted()) {
+        boolean unused =
+            links.isConnected(brokerId) && links.send(brokerId, Lane.CONTROL, PeerBatch.EMPTY);
+      }
+    }
   }
 
   /** Exchanges clocks and disk positions with the connected brokers. Timer thread. */

@@ -50,6 +50,11 @@ public record BrokerImage(
         broker.getCertificateFingerprint());
   }
 
+  /** Whether this registration would change nothing. */
+  public boolean matches(BrokerRegistration broker) {
+    return equals(of(broker, state));
+  }
+
   /** Whether it may lead and be given replicas. */
   public boolean isActive() {
     return state == BrokerState.BROKER_STATE_ACTIVE;

@@ -2,7 +2,6 @@
 package dev.almadia.broker.partition.repair;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
@@ -14,6 +13,7 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.raft.core.Role;
+import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.RaftGroups;
 import dev.almadia.raft.store.Damage;
@@ -48,14 +48,14 @@ public final class EntryRepairs {
    * The dependencies.
    *
    * @param knownBrokers all brokers that this one has heard of, even without metadata
-   * @param isCaughtUp whether the metadata is replayed and names this disk
+   * @param hasRoom whether the disk can take copies
    */
   public record Parts(
       LogStore store,
       LocalPartitions partitions,
       Forwarder forwarder,
       Supplier<Set<Integer>> knownBrokers,
-      BooleanSupplier isCaughtUp) {}
+      BooleanSupplier hasRoom) {}
 
   private final BrokerContext broker;
   private final RaftGroups raft;
@@ -71,6 +71,7 @@ public final class EntryRepairs {
   private final Set<Long> busy = new TreeSet<>();
 
   private boolean mayAskOthers;
+  private int metadataLife;
 
   /** Reads the note of suspects. Blocks. */
   public EntryRepairs(
@@ -85,6 +86,7 @@ public final class EntryRepairs {
             parts.partitions(),
             new Donors(broker, parts),
             broker.readPool().newLane(),
+            parts.hasRoom(),
             new RepairPass.RepairMeters(
                 Metric.REPAIRED_ENTRIES.counter(broker.meters()),
                 Metric.REPAIRED_BYTES.counter(broker.meters())));
@@ -97,8 +99,13 @@ public final class EntryRepairs {
     raft.setDamage(range.groupId(), range.fromIndex(), range.toIndex(), List.of(range));
   }
 
-  /** Call it several times a second, once Raft runs. */
-  public void turn() {
+  /**
+   * Call it several times a second, once Raft runs.
+   *
+   * @param expectedLife of the metadata replica on this disk, as its leader says; 0 if unknown
+   */
+  public void turn(int expectedLife) {
+    metadataLife = Math.max(metadataLife, expectedLife);
     if (broker.isStopping()) {
       return;
     }
@@ -136,29 +143,17 @@ public final class EntryRepairs {
                 broker.nanoTime(), mayAskOthers && !raft.damage(raftGroupId).isEmpty()));
   }
 
+  /** Two replicas of the metadata that a recovery has ended could elect a second leader. */
   private boolean mayResume(long raftGroupId) {
     return raft.view(raftGroupId) == null
         && raft.replicaId(raftGroupId) != 0
-        && !isLeftOver(raftGroupId);
-  }
-
-  /** Whether these are the remains of a replica that has moved away, or whose topic is deleted. */
-  private boolean isLeftOver(long raftGroupId) {
-    PartitionOfTopic placed = broker.image().partitionOf(raftGroupId);
-    return raftGroupId != MetadataImage.METADATA_GROUP
-        && raft.view(raftGroupId) == null
-        && raft.problem(raftGroupId) != null
-        && parts.isCaughtUp().getAsBoolean()
-        && (placed == null
-            || placed.partition().replicaOn(broker.brokerId()) != raft.replicaId(raftGroupId));
+        && (raftGroupId != MetadataImage.METADATA_GROUP
+            || ReplicaId.life(raft.replicaId(raftGroupId)) >= metadataLife);
   }
 
   private void beginPasses() {
     while (busy.size() - due.size() < PASSES_MAX && !due.isEmpty()) {
       long raftGroupId = due.removeFirst();
-      if (isLeftOver(raftGroupId)) {
-        raft.setDamage(raftGroupId, 0, Long.MAX_VALUE, List.of());
-      }
       if (raft.damage(raftGroupId).isEmpty() && !mayResume(raftGroupId)) {
         paces.remove(raftGroupId);
         busy.remove(raftGroupId);

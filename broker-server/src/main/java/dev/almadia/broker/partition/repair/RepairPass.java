@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +43,7 @@ final class RepairPass {
       LocalPartitions partitions,
       Donors donors,
       ReadPool lane,
+      BooleanSupplier hasRoom,
       RepairMeters meters) {}
 
   /** The counters of what was repaired. */
@@ -115,10 +117,9 @@ final class RepairPass {
     Probe probe = logs.probe(raftGroupId, Math.max(nextIndex, range.fromIndex()), range.toIndex());
     probeNanos += shared.broker().nanoTime() - beganNanos;
     nextIndex = probe.nextIndex();
-    // The reserve of a full disk is for the metadata, and for writes that free space.
+    // Without the metadata, nothing could be deleted to free space.
     boolean hasRoom =
-        raftGroupId == MetadataImage.METADATA_GROUP
-            || !shared.partitions().checkWritable().isRefused();
+        raftGroupId == MetadataImage.METADATA_GROUP || shared.hasRoom().getAsBoolean();
     if (probe.damage().isEmpty() || replicaId == 0 || !hasRoom) {
       return Optional.empty();
     }

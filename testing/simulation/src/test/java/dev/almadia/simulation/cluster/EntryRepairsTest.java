@@ -12,6 +12,7 @@ import dev.almadia.simulation.kernel.SimProcess;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthRequest;
 import dev.almadia.v1.GetPartitionRequest;
@@ -158,6 +159,98 @@ class EntryRepairsTest {
     assertThat(
             cluster.broker(2).running().meters().get("almadia.repaired.entries").counter().count())
         .isZero();
+  }
+
+  @Test
+  void aReplicaThatDidNotStartIsDeletedWithItsTopic() {
+    start(1, 0, 4);
+    cluster.broker(1).kill(false);
+    damage(1, 11, Flaw.WRONG_BYTES);
+    cluster.broker(1).disk().damageHeader(group, first + 11, Flaw.WRONG_BYTES);
+    cluster.broker(1).start();
+    cluster.runFor(3_000);
+    assertThat(raft(1).view(group)).isNull();
+
+    call(
+        TopicServiceGrpc.getDeleteTopicMethod(),
+        DeleteTopicRequest.newBuilder().setTopic(TOPIC).build());
+
+    awaitRest();
+    assertThat(cluster.broker(1).disk().find(group).isDestroyed()).isTrue();
+  }
+
+  @Test
+  void theStoredCommitIndexProvesCopiesForReplicasWithoutAnyHeader() {
+    start(3, 0, 4);
+    cluster.brokers().forEach(one -> one.kill(false));
+    for (SimBroker one : cluster.brokers().subList(0, 2)) {
+      for (long index = 1; index <= one.diskLastIndex(group); index++) {
+        one.disk().damagePayload(group, index, Flaw.WRONG_BYTES);
+        one.disk().damageHeader(group, index, Flaw.WRONG_BYTES);
+      }
+    }
+
+    cluster.brokers().forEach(SimBroker::start);
+
+    awaitHealed(group);
+  }
+
+  @Test
+  void aBrokerThatCannotApplyItsMetadataRegistersOnce() {
+    // At this level, the metadata is neither repaired nor rebuilt.
+    start(3, 0, 2);
+    cluster.broker(3).kill(false);
+    cluster
+        .broker(3)
+        .disk()
+        .damagePayload(
+            MetadataImage.METADATA_GROUP,
+            cluster.broker(3).diskLastIndex(MetadataImage.METADATA_GROUP),
+            Flaw.PASSING_ERROR);
+
+    cluster.broker(3).start();
+    cluster.runFor(4_000);
+    long revision = cluster.image().revision();
+
+    cluster.runFor(3_000);
+
+    assertThat(raft(3).view(MetadataImage.METADATA_GROUP)).isNull();
+    assertThat(cluster.image().revision()).isEqualTo(revision);
+  }
+
+  @Test
+  void repairsUseOnlyAPartOfTheReserveOfAFullDisk() {
+    start(3, 0, 4);
+    cluster.broker(2).disk().fill(300_000);
+    cluster.broker(3).disk().fill(900_000);
+    cluster.runFor(1_000);
+    List.of(2, 3).forEach(id -> damage(id, 4, Flaw.WRONG_BYTES));
+
+    assertThat(verify().getEqual()).isFalse();
+    cluster.runFor(2_000);
+
+    assertThat(raft(2).damage(group)).hasSize(1);
+    assertThat(raft(3).damage(group)).isEmpty();
+  }
+
+  @Test
+  void aBrokerWithoutUsableMetadataStillGivesItsEntries() {
+    start(2, 0, 4);
+    cluster.broker(2).kill(false);
+    for (long id : List.of(group, MetadataImage.METADATA_GROUP)) {
+      for (SimBroker one : cluster.brokers()) {
+        one.disk().damagePayload(id, cluster.broker(2).diskLastIndex(id), Flaw.PASSING_ERROR);
+      }
+    }
+    cluster.broker(2).start();
+    cluster.runFor(3_000);
+
+    damage(1, 4, Flaw.WRONG_BYTES);
+
+    assertThat(
+            cluster.runUntil(60_000, () -> !cluster.broker(1).disk().find(group).isBad(first + 4)))
+        .isTrue();
+    assertThat(raft(2).view(MetadataImage.METADATA_GROUP)).isNull();
   }
 
   private void start(int brokers, long cacheBytes, int featureLevel) {

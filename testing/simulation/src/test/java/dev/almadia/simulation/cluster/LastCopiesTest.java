@@ -19,6 +19,8 @@ import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.CandidateState;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.GiveUpBatchesRequest;
+import dev.almadia.v1.ListOperationsRequest;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.RecoverAction;
@@ -125,6 +127,12 @@ class LastCopiesTest {
     await(() -> raft(1).view(GROUP).config().isOnly(1));
     cluster.runFor(5_000);
     assertThat(partition().leaving()).containsExactly(2);
+    assertThat(
+            answer(
+                    ClusterServiceGrpc.newFutureStub(channel(1))
+                        .listOperations(ListOperationsRequest.getDefaultInstance()))
+                .toString())
+        .contains("its old replicas are kept");
 
     disk(1).endPassingErrors();
     await(() -> partition().hasOnly(1));
@@ -209,6 +217,71 @@ class LastCopiesTest {
         .hasLineCount((int) lastIndex - 1);
   }
 
+  @Test
+  void aFollowerBehindAnUnreadableEntryIsNoCopyOfIt() {
+    start(WITH_REPAIRS, 1, 2, 3);
+    cluster.broker(3).kill(false);
+    produce(10);
+    cluster.broker(2).keepDown();
+    cluster.broker(1).kill(false);
+    disk(1).damagePayload(GROUP, 35, Flaw.WRONG_BYTES);
+    List.of(1, 3).forEach(id -> cluster.broker(id).start());
+    cluster.runFor(5_000);
+
+    confirmRecovery(1, 2);
+    assertThat(cluster.image().wasGivenUp(2, disk(2).incarnation())).isTrue();
+    var stub = ClusterServiceGrpc.newFutureStub(channel(1));
+    var request = GiveUpBatchesRequest.newBuilder().setTopic("orders");
+    request.setConfirm(
+        answer(stub.giveUpBatches(request.setValidateOnly(true).build())).getConfirm());
+    assertThat(answer(stub.giveUpBatches(request.setValidateOnly(false).build())).getRecords())
+        .isEqualTo(1);
+
+    await(() -> raft(3).view(GROUP).highWatermark() == 40);
+  }
+
+  @Test
+  void metadataReplicasThatARecoveryHasEndedDoNotResume() {
+    start(WITH_REPAIRS, 1, 2, 3);
+    cluster.broker(3).kill(false);
+    produce(10);
+    cluster.runFor(2_000);
+    CreateTopicRequest.Builder unseen = CreateTopicRequest.newBuilder();
+    unseen.getTopicBuilder().setTopic("unseen").setPartitions(1).setReplicationFactor(2);
+    answer(TopicServiceGrpc.newFutureStub(channel(1)).createTopic(unseen.build()));
+    cluster.runFor(1_000);
+    List<Long> groups = List.of(MetadataImage.METADATA_GROUP, GROUP);
+    for (int id : List.of(1, 2)) {
+      cluster.broker(id).kill(false);
+      groups.forEach(
+          group ->
+              disk(id)
+                  .damagePayload(
+                      group, cluster.broker(id).diskLastIndex(group), Flaw.PASSING_ERROR));
+    }
+    cluster.brokers().forEach(SimBroker::start);
+    cluster.runFor(5_000);
+
+    // An entry that nobody can read delays their rebuild.
+    long index = disk(3).find(MetadataImage.METADATA_GROUP).commitIndex();
+    disk(3).damagePayload(MetadataImage.METADATA_GROUP, index, Flaw.PASSING_ERROR);
+    List.of(1, 2)
+        .forEach(
+            id -> disk(id).damagePayload(MetadataImage.METADATA_GROUP, index, Flaw.WRONG_BYTES));
+    confirmRecovery(3, 1, 2);
+    cluster.runFor(2_000);
+    List.of(1, 2).forEach(id -> disk(id).endPassingErrors());
+    cluster.runFor(15_000);
+
+    assertThat(List.of(1, 2)).allMatch(id -> raft(id).view(MetadataImage.METADATA_GROUP) == null);
+    disk(3).endPassingErrors();
+    await(
+        () -> {
+          cluster.brokers().forEach(SimBroker::start);
+          return isRebuilt(1) && isRebuilt(2);
+        });
+  }
+
   /** The invariants allow neither a second history nor faults on a majority, so they end. */
   private void start(int level, Integer... brokers) {
     cluster.brokers().forEach(broker -> broker.limitFeatureLevel(level));
@@ -249,15 +322,17 @@ class LastCopiesTest {
 
   /** Plans and confirms, and returns the outcome for the partition. */
   private RecoverPlan recover(int asked, Integer... lost) {
+    RecoverPlan done = Iterables.getLast(confirmRecovery(asked, lost));
+    assertThat(done.getAction()).as(done.getLoss()).isEqualTo(RecoverAction.RECOVER_ACTION_FORCE);
+    return done;
+  }
+
+  private List<RecoverPlan> confirmRecovery(int asked, Integer... lost) {
     var stub = ClusterServiceGrpc.newFutureStub(channel(asked));
     var request = UnsafeRecoverRequest.newBuilder().addAllLostBrokerIds(List.of(lost));
     request.setConfirm(
         answer(stub.unsafeRecover(request.setValidateOnly(true).build())).getConfirm());
-    RecoverPlan done =
-        Iterables.getLast(
-            answer(stub.unsafeRecover(request.setValidateOnly(false).build())).getPartitionsList());
-    assertThat(done.getAction()).as(done.getLoss()).isEqualTo(RecoverAction.RECOVER_ACTION_FORCE);
-    return done;
+    return answer(stub.unsafeRecover(request.setValidateOnly(false).build())).getPartitionsList();
   }
 
   private boolean isRebuilt(int broker) {
