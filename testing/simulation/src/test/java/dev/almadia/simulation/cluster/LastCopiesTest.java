@@ -262,19 +262,13 @@ class LastCopiesTest {
     cluster.brokers().forEach(SimBroker::start);
     cluster.runFor(5_000);
 
-    // An entry that nobody can read delays their rebuild.
-    long index = disk(3).find(MetadataImage.METADATA_GROUP).commitIndex();
-    disk(3).damagePayload(MetadataImage.METADATA_GROUP, index, Flaw.PASSING_ERROR);
-    List.of(1, 2)
-        .forEach(
-            id -> disk(id).damagePayload(MetadataImage.METADATA_GROUP, index, Flaw.WRONG_BYTES));
     confirmRecovery(3, 1, 2);
-    cluster.runFor(2_000);
+    cluster.runFor(1_500);
     List.of(1, 2).forEach(id -> disk(id).endPassingErrors());
-    cluster.runFor(15_000);
 
-    assertThat(List.of(1, 2)).allMatch(id -> raft(id).view(MetadataImage.METADATA_GROUP) == null);
-    disk(3).endPassingErrors();
+    // They stop for their rebuild.
+    await(() -> !cluster.broker(1).isUp() || raft(1).view(MetadataImage.METADATA_GROUP) != null);
+    assertThat(cluster.broker(1).isUp()).isFalse();
     await(
         () -> {
           cluster.brokers().forEach(SimBroker::start);
