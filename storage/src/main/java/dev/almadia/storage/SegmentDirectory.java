@@ -172,7 +172,7 @@ public final class SegmentDirectory implements SegmentFiles {
   @Override
   public void setAside(long groupId, String name) {
     Path file = pathOf(groupId, name, SUFFIX);
-    Path folder = directory.path().resolve(SetAside.FOLDER_PREFIX + "segments");
+    Path folder = directory.path().resolve(SetAside.SEGMENTS);
     Path link = folder.resolve(groupId + "-" + name + SUFFIX);
     if (Files.notExists(file)) {
       return;

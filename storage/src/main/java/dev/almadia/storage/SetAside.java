@@ -17,6 +17,7 @@ final class SetAside {
   static final String FOLDER_PREFIX = "set-aside-";
   static final String TABLES = FOLDER_PREFIX + "tables";
   static final String REPLICAS = FOLDER_PREFIX + "replicas";
+  static final String SEGMENTS = FOLDER_PREFIX + "segments";
   private static final String PLAN_FILE = "almadia-set-aside.plan";
   private static final String LOCK_FILE = "almadia.lock";
 
@@ -33,8 +34,8 @@ final class SetAside {
     try (Stream<Path> found = Files.list(directory)) {
       for (Path one : found.toList()) {
         String name = one.getFileName().toString();
-        // These two hold single files, and tell of no failed start.
-        boolean isStanding = name.equals(TABLES) || name.equals(REPLICAS);
+        // These hold single files, and tell of no failed start.
+        boolean isStanding = List.of(TABLES, REPLICAS, SEGMENTS).contains(name);
         folders += name.startsWith(FOLDER_PREFIX) && !isStanding ? 1 : 0;
         if (!stays(name)) {
           try (Stream<Path> files = Files.walk(one)) {

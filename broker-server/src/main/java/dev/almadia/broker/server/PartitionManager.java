@@ -227,7 +227,7 @@ final class PartitionManager implements MetadataListener {
       long raftGroupId = partition.raftGroupId();
       int wanted = partition.replicaOn(self);
       int present = running.getOrDefault(raftGroupId, 0);
-      if (present == DAMAGED && isGivenUp(raftGroupId, wanted)) {
+      if (isGivenUp(raftGroupId, present, wanted)) {
         // The store begins a damaged Raft group anew as a later life, in one write.
         running.remove(raftGroupId);
         damaged.remove(raftGroupId);
@@ -253,12 +253,19 @@ final class PartitionManager implements MetadataListener {
   }
 
   /**
-   * Whether the metadata has replaced the damaged replica. Its life is often unreadable, but is at
-   * most the life in the metadata when the damage was first seen.
+   * Whether the metadata has replaced a replica that did not start. An unreadable life is at most
+   * the life in the metadata when the damage was first seen.
    */
-  private boolean isGivenUp(long raftGroupId, int wanted) {
-    if (!caughtUp || wanted == 0) {
+  private boolean isGivenUp(long raftGroupId, int present, int wanted) {
+    if (!caughtUp || wanted == 0 || present == 0) {
       return false;
+    }
+    if (present != DAMAGED) {
+      return ReplicaId.life(wanted) > ReplicaId.life(present)
+          && raft.replicaId(raftGroupId) == present
+          && raft.view(raftGroupId) == null
+          && raft.problem(raftGroupId) != null
+          && !raft.isNewer(raftGroupId);
     }
     Integer met = damaged.putIfAbsent(raftGroupId, wanted);
     return met != null && ReplicaId.life(wanted) > ReplicaId.life(met);

@@ -336,7 +336,9 @@ public final class RaftShard implements RaftAgent {
 
   void open(GroupSpec spec, @Nullable RestoredGroup restored) {
     long groupId = spec.groupId();
-
+    if (!stopped && restored == null && unstarted.succeedsResumed(spec)) {
+      close(groupId, true);
+    }
     if (stopped
         || slots.containsKey(groupId)
         || held.containsKey(groupId)

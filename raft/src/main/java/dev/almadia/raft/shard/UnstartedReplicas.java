@@ -34,6 +34,9 @@ final class UnstartedReplicas {
   /** The tasks that wait, for each group that is being restored. */
   private final Map<Long, List<ShardTask>> restoring = new HashMap<>();
 
+  /** The ids of those that have started late. Their owner may still take them for damaged. */
+  private final Map<Long, Integer> resumed = new HashMap<>();
+
   UnstartedReplicas(ShardContext context) {
     this.context = context;
     this.views = context.parts.views();
@@ -73,12 +76,19 @@ final class UnstartedReplicas {
     return true;
   }
 
+  /** Whether this is the successor of a replica that has started late. */
+  boolean succeedsResumed(GroupSpec spec) {
+    Integer former = resumed.get(spec.groupId());
+    return former != null && isLater(spec, former);
+  }
+
   private static boolean isLater(GroupSpec spec, int formerId) {
     return ReplicaId.life(spec.selfId()) > ReplicaId.life(formerId);
   }
 
   void close(long groupId) {
     specs.remove(groupId);
+    resumed.remove(groupId);
   }
 
   void discard(RestoredGroup restored, int selfId) {
@@ -136,6 +146,7 @@ final class UnstartedReplicas {
     GroupSpec spec = restored == null || restored.log() == null ? null : specs.remove(groupId);
     if (spec != null && restored != null) {
       ids.remove(groupId);
+      resumed.put(groupId, restored.selfId());
       views.solved(groupId);
       shard.open(spec, restored);
     }

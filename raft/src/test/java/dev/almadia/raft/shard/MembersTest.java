@@ -284,7 +284,6 @@ class MembersTest {
     int again = ReplicaId.of(3, 1);
 
     CompletableFuture<Boolean> resumed = cluster.broker(3).node().resume(GROUP);
-    cluster.broker(3).node().close(GROUP, true);
     cluster.join(GROUP, again);
     target(1, 2, again);
     awaitVoters(1, 2, again);

@@ -171,7 +171,8 @@ class SimClusterTest {
                         .map(PartitionOfTopic::partition)
                         .allMatch(one -> one.isSettled() && one.target().size() == 3));
 
-    assertThat(healed).isTrue();
+    assertThat(cluster.world().violations().first()).isNull();
+    assertThat(healed).as(() -> harmed.views().toString()).isTrue();
     assertThat(cluster.image().partitionsByRaftGroup().values())
         .anyMatch(placed -> placed.partition().target().contains(ReplicaId.of(3, 1)));
     rests(cluster);
