@@ -10,6 +10,12 @@ BROKER_STATE_ACTIVE: BrokerState
 BROKER_STATE_DECOMMISSIONING: BrokerState
 BROKER_STATE_DRAINING: BrokerState
 BROKER_STATE_UNSPECIFIED: BrokerState
+CANDIDATE_STATE_DAMAGED: CandidateState
+CANDIDATE_STATE_INTACT: CandidateState
+CANDIDATE_STATE_NOT_STARTED: CandidateState
+CANDIDATE_STATE_PARTIAL: CandidateState
+CANDIDATE_STATE_REPAIRED: CandidateState
+CANDIDATE_STATE_UNSPECIFIED: CandidateState
 DESCRIPTOR: _descriptor.FileDescriptor
 OPERATION_STATE_CANCELLED: OperationState
 OPERATION_STATE_DONE: OperationState
@@ -303,6 +309,30 @@ class GetUpgradeRequest(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...
 
+class GiveUpBatchesRequest(_message.Message):
+    __slots__ = ["confirm", "partition", "topic", "validate_only"]
+    CONFIRM_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    confirm: str
+    partition: int
+    topic: str
+    validate_only: bool
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., validate_only: bool = ..., confirm: _Optional[str] = ...) -> None: ...
+
+class GiveUpBatchesResponse(_message.Message):
+    __slots__ = ["confirm", "notes", "ranges", "records"]
+    CONFIRM_FIELD_NUMBER: _ClassVar[int]
+    NOTES_FIELD_NUMBER: _ClassVar[int]
+    RANGES_FIELD_NUMBER: _ClassVar[int]
+    RECORDS_FIELD_NUMBER: _ClassVar[int]
+    confirm: str
+    notes: _containers.RepeatedScalarFieldContainer[str]
+    ranges: _containers.RepeatedCompositeFieldContainer[_topic_service_pb2.DamagedRange]
+    records: int
+    def __init__(self, ranges: _Optional[_Iterable[_Union[_topic_service_pb2.DamagedRange, _Mapping]]] = ..., records: _Optional[int] = ..., confirm: _Optional[str] = ..., notes: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class ListBrokersRequest(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...
@@ -374,14 +404,16 @@ class Operation(_message.Message):
     def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., resource: _Optional[str] = ..., state: _Optional[_Union[OperationState, str]] = ..., start_time_ms: _Optional[int] = ..., end_time_ms: _Optional[int] = ..., done: _Optional[int] = ..., total: _Optional[int] = ..., done_bytes: _Optional[int] = ..., total_bytes: _Optional[int] = ..., eta_seconds: _Optional[int] = ..., blockers: _Optional[_Iterable[_Union[Blocker, _Mapping]]] = ..., message: _Optional[str] = ..., requested_by: _Optional[str] = ...) -> None: ...
 
 class OperationResponse(_message.Message):
-    __slots__ = ["brokers", "operation", "plan"]
+    __slots__ = ["brokers", "operation", "plan", "warnings"]
     BROKERS_FIELD_NUMBER: _ClassVar[int]
     OPERATION_FIELD_NUMBER: _ClassVar[int]
     PLAN_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     brokers: _containers.RepeatedCompositeFieldContainer[BrokerChange]
     operation: Operation
     plan: _containers.RepeatedCompositeFieldContainer[ReplicaMove]
-    def __init__(self, operation: _Optional[_Union[Operation, _Mapping]] = ..., plan: _Optional[_Iterable[_Union[ReplicaMove, _Mapping]]] = ..., brokers: _Optional[_Iterable[_Union[BrokerChange, _Mapping]]] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, operation: _Optional[_Union[Operation, _Mapping]] = ..., plan: _Optional[_Iterable[_Union[ReplicaMove, _Mapping]]] = ..., brokers: _Optional[_Iterable[_Union[BrokerChange, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class RebalanceRequest(_message.Message):
     __slots__ = ["throttle_bytes_per_second", "validate_only"]
@@ -403,23 +435,45 @@ class RecommissionBrokerResponse(_message.Message):
     broker: Broker
     def __init__(self, broker: _Optional[_Union[Broker, _Mapping]] = ...) -> None: ...
 
+class RecoverCandidate(_message.Message):
+    __slots__ = ["broker_id", "damage", "end_offset", "last_index", "last_term", "set_aside", "state"]
+    BROKER_ID_FIELD_NUMBER: _ClassVar[int]
+    DAMAGE_FIELD_NUMBER: _ClassVar[int]
+    END_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    LAST_INDEX_FIELD_NUMBER: _ClassVar[int]
+    LAST_TERM_FIELD_NUMBER: _ClassVar[int]
+    SET_ASIDE_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    broker_id: int
+    damage: _containers.RepeatedCompositeFieldContainer[_topic_service_pb2.DamagedRange]
+    end_offset: int
+    last_index: int
+    last_term: int
+    set_aside: bool
+    state: CandidateState
+    def __init__(self, broker_id: _Optional[int] = ..., state: _Optional[_Union[CandidateState, str]] = ..., last_term: _Optional[int] = ..., last_index: _Optional[int] = ..., end_offset: _Optional[int] = ..., damage: _Optional[_Iterable[_Union[_topic_service_pb2.DamagedRange, _Mapping]]] = ..., set_aside: bool = ...) -> None: ...
+
 class RecoverPlan(_message.Message):
-    __slots__ = ["action", "kept_end_offset", "loss", "partition", "start_offset", "survivor_broker_id", "topic"]
+    __slots__ = ["action", "candidates", "kept_end_offset", "known_end_offset", "loss", "partition", "start_offset", "survivor_broker_id", "topic"]
     ACTION_FIELD_NUMBER: _ClassVar[int]
+    CANDIDATES_FIELD_NUMBER: _ClassVar[int]
     KEPT_END_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    KNOWN_END_OFFSET_FIELD_NUMBER: _ClassVar[int]
     LOSS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     START_OFFSET_FIELD_NUMBER: _ClassVar[int]
     SURVIVOR_BROKER_ID_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     action: RecoverAction
+    candidates: _containers.RepeatedCompositeFieldContainer[RecoverCandidate]
     kept_end_offset: int
+    known_end_offset: int
     loss: str
     partition: int
     start_offset: int
     survivor_broker_id: int
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., survivor_broker_id: _Optional[int] = ..., kept_end_offset: _Optional[int] = ..., loss: _Optional[str] = ..., action: _Optional[_Union[RecoverAction, str]] = ..., start_offset: _Optional[int] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., survivor_broker_id: _Optional[int] = ..., kept_end_offset: _Optional[int] = ..., loss: _Optional[str] = ..., action: _Optional[_Union[RecoverAction, str]] = ..., start_offset: _Optional[int] = ..., candidates: _Optional[_Iterable[_Union[RecoverCandidate, _Mapping]]] = ..., known_end_offset: _Optional[int] = ...) -> None: ...
 
 class ReplicaMove(_message.Message):
     __slots__ = ["broker_ids", "bytes", "from_broker_ids", "partition", "topic"]
@@ -567,6 +621,9 @@ class BrokerState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
 
 class OperationState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+
+class CandidateState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
 
 class RecoverAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):

@@ -96,6 +96,11 @@ class ClusterServiceStub(object):
                 request_serializer=almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionRequest.SerializeToString,
                 response_deserializer=almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionResponse.FromString,
                 )
+        self.GiveUpBatches = channel.unary_unary(
+                '/almadia.v1.ClusterService/GiveUpBatches',
+                request_serializer=almadia_dot_v1_dot_cluster__service__pb2.GiveUpBatchesRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_cluster__service__pb2.GiveUpBatchesResponse.FromString,
+                )
         self.GetOperation = channel.unary_unary(
                 '/almadia.v1.ClusterService/GetOperation',
                 request_serializer=almadia_dot_v1_dot_cluster__service__pb2.GetOperationRequest.SerializeToString,
@@ -299,6 +304,18 @@ class ClusterServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GiveUpBatches(self, request, context):
+        """Gives up the damaged batches of a partition that no replica can read. Loses their records, and
+        readers are told so. All other records keep their offsets. Each call reads the damaged places
+        again on every replica, and fails with QUORUM_AT_RISK while one does not answer. Needs the
+        feature "lost-batches".
+
+        Access: CLUSTER_ADMINISTER
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def GetOperation(self, request, context):
         """Describes an operation; can wait until it is done.
 
@@ -467,6 +484,11 @@ def add_ClusterServiceServicer_to_server(servicer, server):
                     servicer.RestorePartition,
                     request_deserializer=almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionRequest.FromString,
                     response_serializer=almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionResponse.SerializeToString,
+            ),
+            'GiveUpBatches': grpc.unary_unary_rpc_method_handler(
+                    servicer.GiveUpBatches,
+                    request_deserializer=almadia_dot_v1_dot_cluster__service__pb2.GiveUpBatchesRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_cluster__service__pb2.GiveUpBatchesResponse.SerializeToString,
             ),
             'GetOperation': grpc.unary_unary_rpc_method_handler(
                     servicer.GetOperation,
@@ -793,6 +815,23 @@ class ClusterService(object):
         return grpc.experimental.unary_unary(request, target, '/almadia.v1.ClusterService/RestorePartition',
             almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionRequest.SerializeToString,
             almadia_dot_v1_dot_cluster__service__pb2.RestorePartitionResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GiveUpBatches(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.ClusterService/GiveUpBatches',
+            almadia_dot_v1_dot_cluster__service__pb2.GiveUpBatchesRequest.SerializeToString,
+            almadia_dot_v1_dot_cluster__service__pb2.GiveUpBatchesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -75,18 +75,20 @@ class GetLatestRequest(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., key: _Optional[bytes] = ..., partition: _Optional[int] = ...) -> None: ...
 
 class GetLatestResponse(_message.Message):
-    __slots__ = ["append_time_ms", "offset", "partition", "record", "transaction_id"]
+    __slots__ = ["append_time_ms", "lost_records", "offset", "partition", "record", "transaction_id"]
     APPEND_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    LOST_RECORDS_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     RECORD_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_ID_FIELD_NUMBER: _ClassVar[int]
     append_time_ms: int
+    lost_records: int
     offset: int
     partition: int
     record: _record_pb2.Record
     transaction_id: str
-    def __init__(self, partition: _Optional[int] = ..., record: _Optional[_Union[_record_pb2.Record, _Mapping]] = ..., offset: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., transaction_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., record: _Optional[_Union[_record_pb2.Record, _Mapping]] = ..., offset: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., transaction_id: _Optional[str] = ..., lost_records: _Optional[int] = ...) -> None: ...
 
 class ResolveOffsetsRequest(_message.Message):
     __slots__ = ["partitions", "position", "topic"]

@@ -76,6 +76,20 @@ class CreateTopicResponse(_message.Message):
     warnings: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., restored: _Optional[_Union[RestoredTopic, _Mapping]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
+class DamagedRange(_message.Message):
+    __slots__ = ["cause", "first_index", "from_offset", "last_index", "to_offset"]
+    CAUSE_FIELD_NUMBER: _ClassVar[int]
+    FIRST_INDEX_FIELD_NUMBER: _ClassVar[int]
+    FROM_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    LAST_INDEX_FIELD_NUMBER: _ClassVar[int]
+    TO_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    cause: str
+    first_index: int
+    from_offset: int
+    last_index: int
+    to_offset: int
+    def __init__(self, first_index: _Optional[int] = ..., last_index: _Optional[int] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., cause: _Optional[str] = ...) -> None: ...
+
 class DeleteTopicRequest(_message.Message):
     __slots__ = ["etag", "topic", "validate_only"]
     ETAG_FIELD_NUMBER: _ClassVar[int]
@@ -316,9 +330,10 @@ class ReplicaDigest(_message.Message):
     def __init__(self, broker_id: _Optional[int] = ..., digest: _Optional[str] = ..., entries: _Optional[int] = ..., failure: _Optional[_Union[_record_pb2.Failure, _Mapping]] = ...) -> None: ...
 
 class ReplicaState(_message.Message):
-    __slots__ = ["broker_id", "commit_index", "durable_index", "high_watermark", "lag_entries", "last_index", "missing_segments", "problem", "reachable", "role"]
+    __slots__ = ["broker_id", "commit_index", "damage", "durable_index", "high_watermark", "lag_entries", "last_index", "missing_segments", "problem", "reachable", "role"]
     BROKER_ID_FIELD_NUMBER: _ClassVar[int]
     COMMIT_INDEX_FIELD_NUMBER: _ClassVar[int]
+    DAMAGE_FIELD_NUMBER: _ClassVar[int]
     DURABLE_INDEX_FIELD_NUMBER: _ClassVar[int]
     HIGH_WATERMARK_FIELD_NUMBER: _ClassVar[int]
     LAG_ENTRIES_FIELD_NUMBER: _ClassVar[int]
@@ -329,6 +344,7 @@ class ReplicaState(_message.Message):
     ROLE_FIELD_NUMBER: _ClassVar[int]
     broker_id: int
     commit_index: int
+    damage: _containers.RepeatedCompositeFieldContainer[DamagedRange]
     durable_index: int
     high_watermark: int
     lag_entries: int
@@ -337,7 +353,7 @@ class ReplicaState(_message.Message):
     problem: str
     reachable: bool
     role: ReplicaRole
-    def __init__(self, broker_id: _Optional[int] = ..., role: _Optional[_Union[ReplicaRole, str]] = ..., last_index: _Optional[int] = ..., durable_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., high_watermark: _Optional[int] = ..., reachable: bool = ..., lag_entries: _Optional[int] = ..., problem: _Optional[str] = ..., missing_segments: _Optional[int] = ...) -> None: ...
+    def __init__(self, broker_id: _Optional[int] = ..., role: _Optional[_Union[ReplicaRole, str]] = ..., last_index: _Optional[int] = ..., durable_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., high_watermark: _Optional[int] = ..., reachable: bool = ..., lag_entries: _Optional[int] = ..., problem: _Optional[str] = ..., missing_segments: _Optional[int] = ..., damage: _Optional[_Iterable[_Union[DamagedRange, _Mapping]]] = ...) -> None: ...
 
 class RestoreClusterRequest(_message.Message):
     __slots__ = ["cluster_id", "config", "history", "validate_only"]
