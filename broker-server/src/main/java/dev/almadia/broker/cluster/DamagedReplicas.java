@@ -62,9 +62,8 @@ final class DamagedReplicas {
                     broker -> new CopyProofs(context, forwarder, broker))
                 .advance(raftGroups, brokers)
                 .thenApply(CopyProofs.Progress::proven);
-    // The timer leaves the caller's gRPC context: these questions are the leader's own. A Raft
-    // group
-    // without a proof gets no reports, so its replica is kept.
+    // The timer leaves the caller's gRPC context: these questions are the leader's own.
+    // A Raft group without a proof gets no reports, so its replica is kept.
     return Async.inCall(
         proof.thenComposeAsync(
             proven -> reports.ask(proven.isEmpty() ? Set.of() : brokers, proven),

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "repair",
     description = {
-      "Salvage the data directory of a stopped broker whose journal, manifest or metadata is damaged.",
+      "Salvage the data directory of a stopped broker whose journal, manifest, checkpoints or metadata are damaged.",
       "Without --yes it only shows what each partition would lose. It keeps the damaged files. It"
           + " exits with 7 if it may have lost data that no other broker has."
     },
