@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -33,6 +34,9 @@ final class LostHeaders {
 
   /** By group, the blocked headers whose entries have no row. */
   private final Map<Long, NavigableSet<Long>> wanted = new TreeMap<>();
+
+  /** By group, the wanted headers that a round has given. */
+  private final Map<Long, Set<Long>> taken = new HashMap<>();
 
   LostHeaders(RocksFiles files, MendedRows rows, long fileBytes) {
     this.files = files;
@@ -62,6 +66,8 @@ final class LostHeaders {
     for (long file : payloadFiles.descendingSet()) {
       readRounds(new JournalFile(files.journalFolder(), file));
     }
+    taken.forEach(
+        (groupId, indexes) -> wanted.getOrDefault(groupId, new TreeSet<>()).removeAll(indexes));
     wanted.values().removeIf(Set::isEmpty);
     if (!wanted.isEmpty() && gaps.stream().anyMatch(gap -> gap.unreadPosition() >= 0)) {
       throw new TableMender.Obstacle("it has headers without a copy, and its read error may pass");
@@ -155,7 +161,8 @@ final class LostHeaders {
   }
 
   /**
-   * Takes each wanted header from its newest share, because earlier ones hold truncated entries.
+   * Takes each wanted header from the last round of its newest share, because earlier ones hold
+   * truncated entries. A hole may have had a still newer entry.
    */
   private void readRounds(JournalFile file)
       throws IOException, RocksDBException, TableMender.Obstacle {
@@ -191,6 +198,7 @@ final class LostHeaders {
     Set<Long> indexes = wanted.get(groupId);
     if (indexes == null
         || !indexes.contains(index)
+        || files.holeAt(groupId, index) != null
         || sharesOf(groupId, index).anyMatch(share -> place.isBefore(share.start()))
         || sharesOf(groupId, index).noneMatch(share -> share.start().file() == place.file())) {
       return;
@@ -198,25 +206,36 @@ final class LostHeaders {
     byte[] header = HeaderCodec.derive(key, RoundRecord.bytes(logRow));
     if (header != null) {
       rows.put(key, HeaderCodec.withPlace(ByteBuffer.wrap(header), place));
-      indexes.remove(index);
+      taken.computeIfAbsent(groupId, id -> new HashSet<>()).add(index);
     }
   }
 
   /**
-   * A share can reach past the log's end. Those entries were truncated, and their term is an
-   * earlier one.
+   * A share can reach past the log's end. An entry of an earlier term was truncated. One of the
+   * same term as its predecessor belongs behind that. Any other is in doubt, because a term begins
+   * with a small entry.
    */
   private long endOf(long groupId, GroupMeta meta) throws RocksDBException {
     long term = meta.prev().term();
+    boolean followsKnown = true;
     for (long index = Math.max(meta.commitIndex(), meta.prev().index() + 1); ; index++) {
       byte[] key = Keys.entry(groupId, index);
       byte[] row = rows.isBlocked(key) ? null : files.get(RocksFiles.HEADERS, key);
-      long next =
-          row == null || row.length < HeaderCodec.ROW_BYTES ? term : ByteBuffer.wrap(row).getLong();
+      boolean isKnown = row != null && row.length >= HeaderCodec.ROW_BYTES;
+      long next = isKnown ? ByteBuffer.wrap(row).getLong() : term;
       if (index > meta.commitIndex() && (row == null || next < term)) {
         return index - 1;
       }
-      term = next;
+      if (index > meta.commitIndex()
+          && taken.getOrDefault(groupId, Set.of()).contains(index)
+          && (!followsKnown || next > term)) {
+        rows.put(key, UNKNOWN);
+        want(groupId, index);
+        followsKnown = false;
+      } else {
+        term = next;
+        followsKnown = isKnown;
+      }
     }
   }
 }

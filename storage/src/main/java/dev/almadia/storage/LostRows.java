@@ -95,15 +95,16 @@ final class LostRows {
     return holes;
   }
 
-  /** A read compares each entry with its header, so an older row within a log does no harm. */
+  /** An older row may stay only in a hole, where no header is derived from it. */
   private void replaceEntries(long groupId, GroupMeta meta, List<TableFile.Gap> gaps)
       throws RocksDBException {
     long lastIndex;
     try (HeaderTable headers = new HeaderTable(files, groupId)) {
       lastIndex = meta.destroyed() ? 0 : Math.max(meta.commitIndex(), headers.lastIndex());
       rows.hideAfter(groupId, lastIndex);
+      hideBelowLargeEntries(headers, groupId, meta.prev().index() + 1, lastIndex);
     } catch (StoreException e) {
-      if (!gaps.isEmpty()) {
+      if (!gaps.isEmpty() || mayHaveRangeDelete(groupId)) {
         // Only the headers can tell the lost entries from those that they had replaced.
         throw e;
       }
@@ -125,6 +126,36 @@ final class LostRows {
         leftBytes -= Arrays.equals(key, gap.from()) ? 0 : row.length;
       }
       addHole(groupId, fromIndex, toIndex, gap.unreadPosition());
+    }
+  }
+
+  private TableFile.Gap allKeys() {
+    return new TableFile.Gap(table.smallestKey(), table.largestKey(), table.size(), -1);
+  }
+
+  /** A range delete widens the file's keys to an end of its group. */
+  private boolean mayHaveRangeDelete(long groupId) {
+    return allKeys().holds(Keys.entry(groupId, 0))
+        || allKeys().holds(Keys.entry(groupId, Long.MAX_VALUE));
+  }
+
+  /** A large entry has no row, so only a delete hides the row of the entry that it replaced. */
+  private void hideBelowLargeEntries(
+      HeaderTable headers, long groupId, long firstIndex, long lastIndex) throws RocksDBException {
+    long toIndex = Math.min(lastIndex, allKeys().toIndex(groupId));
+    for (long index = Math.max(firstIndex, allKeys().fromIndex(groupId));
+        index <= toIndex;
+        index++) {
+      try {
+        if (headers.row(index).place() != null) {
+          rows.keep(Keys.entry(groupId, index), null);
+        }
+      } catch (StoreException e) {
+        // A header without a copy lies in a hole.
+        if (StoreErrors.damagedTable(e) != 0) {
+          throw e;
+        }
+      }
     }
   }
 
