@@ -150,7 +150,8 @@ public final class MoveCompletionReports {
 
   private @Nullable SettledGroup reportOf(MetadataImage image, long raftGroupId) {
     GroupView view = context.raft().view(raftGroupId);
-    if (view == null || !view.leads()) {
+    // A leader that leaves must hand over first, or it could be destroyed with writes in flight.
+    if (view == null || !view.leads() || !view.config().has(view.selfId())) {
       return null;
     }
     MemberTarget target = targetOf(image, raftGroupId);
