@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -35,8 +34,8 @@ final class LostHeaders {
   /** By group, the blocked headers whose entries have no row. */
   private final Map<Long, NavigableSet<Long>> wanted = new TreeMap<>();
 
-  /** By group, the wanted headers that a round has given. */
-  private final Map<Long, Set<Long>> taken = new HashMap<>();
+  /** By group, the wanted headers that a round has given. Some may be of truncated entries. */
+  private final Map<Long, Map<Long, byte[]>> taken = new HashMap<>();
 
   LostHeaders(RocksFiles files, MendedRows rows, long fileBytes) {
     this.files = files;
@@ -66,18 +65,28 @@ final class LostHeaders {
     for (long file : payloadFiles.descendingSet()) {
       readRounds(new JournalFile(files.journalFolder(), file));
     }
-    taken.forEach(
-        (groupId, indexes) -> wanted.getOrDefault(groupId, new TreeSet<>()).removeAll(indexes));
+    Map<Long, Long> ends = new TreeMap<>();
+    for (Map.Entry<Long, GroupMeta> group : groups.entrySet()) {
+      long groupId = group.getKey();
+      long end = group.getValue().destroyed() ? 0 : endOf(groupId, group.getValue());
+      ends.put(groupId, end);
+      wantedOf(groupId).tailSet(end, false).clear();
+      for (Map.Entry<Long, byte[]> header : takenOf(groupId).entrySet()) {
+        if (wantedOf(groupId).remove(header.getKey())) {
+          rows.put(Keys.entry(groupId, header.getKey()), header.getValue());
+        }
+      }
+    }
     wanted.values().removeIf(Set::isEmpty);
     if (!wanted.isEmpty() && gaps.stream().anyMatch(gap -> gap.unreadPosition() >= 0)) {
       throw new TableMender.Obstacle("it has headers without a copy, and its read error may pass");
     }
-    for (Map.Entry<Long, GroupMeta> group : groups.entrySet()) {
-      long groupId = group.getKey();
+    for (Map.Entry<Long, Long> end : ends.entrySet()) {
+      long groupId = end.getKey();
       for (long index : wanted.getOrDefault(groupId, new TreeSet<>())) {
         rows.put(Keys.entry(groupId, index), UNKNOWN);
       }
-      rows.hideAfter(groupId, group.getValue().destroyed() ? 0 : endOf(groupId, group.getValue()));
+      rows.hideAfter(groupId, end.getValue());
     }
     return wanted;
   }
@@ -121,7 +130,7 @@ final class LostHeaders {
                 || sharesOf(groupId, index).findAny().isPresent()
                 || files.holeAt(groupId, index) != null;
         if (exists) {
-          want(groupId, index);
+          wantedOf(groupId).add(index);
         }
       }
     }
@@ -142,7 +151,7 @@ final class LostHeaders {
       if (!rows.maybeRenew(key)) {
         left--;
         if (!maybeDerive(key)) {
-          want(groupId, index);
+          wantedOf(groupId).add(index);
         }
       }
     }
@@ -156,8 +165,12 @@ final class LostHeaders {
     return header != null;
   }
 
-  private void want(long groupId, long index) {
-    wanted.computeIfAbsent(groupId, id -> new TreeSet<>()).add(index);
+  private NavigableSet<Long> wantedOf(long groupId) {
+    return wanted.computeIfAbsent(groupId, id -> new TreeSet<>());
+  }
+
+  private Map<Long, byte[]> takenOf(long groupId) {
+    return taken.computeIfAbsent(groupId, id -> new TreeMap<>());
   }
 
   /**
@@ -192,7 +205,7 @@ final class LostHeaders {
     }
   }
 
-  private void take(byte[] key, ByteBuffer logRow, JournalPlace place) throws RocksDBException {
+  private void take(byte[] key, ByteBuffer logRow, JournalPlace place) {
     long groupId = Keys.groupOfEntry(key);
     long index = Keys.indexOfEntry(key);
     Set<Long> indexes = wanted.get(groupId);
@@ -205,8 +218,7 @@ final class LostHeaders {
     }
     byte[] header = HeaderCodec.derive(key, RoundRecord.bytes(logRow));
     if (header != null) {
-      rows.put(key, HeaderCodec.withPlace(ByteBuffer.wrap(header), place));
-      taken.computeIfAbsent(groupId, id -> new HashSet<>()).add(index);
+      takenOf(groupId).put(index, HeaderCodec.withPlace(ByteBuffer.wrap(header), place));
     }
   }
 
@@ -220,17 +232,19 @@ final class LostHeaders {
     boolean followsKnown = true;
     for (long index = Math.max(meta.commitIndex(), meta.prev().index() + 1); ; index++) {
       byte[] key = Keys.entry(groupId, index);
-      byte[] row = rows.isBlocked(key) ? null : files.get(RocksFiles.HEADERS, key);
+      byte[] row =
+          wantedOf(groupId).contains(index)
+              ? takenOf(groupId).getOrDefault(index, UNKNOWN)
+              : rows.isBlocked(key) ? null : files.get(RocksFiles.HEADERS, key);
       boolean isKnown = row != null && row.length >= HeaderCodec.ROW_BYTES;
       long next = isKnown ? ByteBuffer.wrap(row).getLong() : term;
       if (index > meta.commitIndex() && (row == null || next < term)) {
         return index - 1;
       }
       if (index > meta.commitIndex()
-          && taken.getOrDefault(groupId, Set.of()).contains(index)
+          && takenOf(groupId).containsKey(index)
           && (!followsKnown || next > term)) {
-        rows.put(key, UNKNOWN);
-        want(groupId, index);
+        takenOf(groupId).remove(index);
         followsKnown = false;
       } else {
         term = next;

@@ -78,13 +78,27 @@ public final class SalvagedLog {
     return meta.prev();
   }
 
-  /** The last index up to which a start finds all headers, and all uncommitted entries. */
+  /**
+   * The last index up to which a start finds all that it reads. It needs no committed header
+   * between two of the same term, except that of the checkpoint.
+   */
   long startableIndex() {
     long end = meta.prev().index();
-    while (end < lastIndex
-        && header(end + 1) != null
-        && (end < meta.commitIndex() || entry(end + 1) != null)) {
-      end++;
+    long term = 0;
+    for (long index = end + 1; index <= lastIndex; index++) {
+      EntryHeader header = header(index);
+      if (header == null
+          && index < meta.commitIndex()
+          && (checkpoint == null || index != checkpoint.index())) {
+        continue;
+      }
+      if (header == null
+          || (index > end + 1 && header.term() != term)
+          || (index > meta.commitIndex() && entry(index) == null)) {
+        break;
+      }
+      end = index;
+      term = header.term();
     }
     return end;
   }

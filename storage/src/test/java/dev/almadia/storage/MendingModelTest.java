@@ -37,6 +37,8 @@ class MendingModelTest {
   private final List<Log> logs = LongStream.range(0, 12).mapToObj(n -> new Log(2 + 4 * n)).toList();
   private final List<String> story = new ArrayList<>();
   private SplittableRandom random;
+  private Path logFile;
+  private boolean mayLackEntries;
 
   /** One group's entries. As in Raft, a term begins with a small entry, and is used once. */
   private final class Log {
@@ -120,13 +122,16 @@ class MendingModelTest {
       try (RepairingLogStore store = RepairingLogStore.open(directory, StoreOptions.small())) {
         fill(store);
         victims = new ArrayList<>(List.of(anyTable(store, RocksFiles.HEADERS)));
-        victims.add(random.nextInt(2), anyTable(store, LOG_FAMILY));
+        int turn = random.nextInt(2);
+        logFile = anyTable(store, LOG_FAMILY);
+        victims.add(turn, logFile);
       }
       for (Path victim : victims) {
         Harm harm = HARMS.get(random.nextInt(HARMS.size()));
         if (victim.toFile().exists()) {
           story.add(victim.getFileName() + " " + harm);
           harm.action.accept(victim);
+          mayLackEntries |= victim.equals(logFile);
         }
         if (victim.equals(victims.get(1)) || random.nextBoolean()) {
           mendAndCheck(directory);
@@ -176,6 +181,15 @@ class MendingModelTest {
       store.lookNow();
       store.write(synced());
       check(store);
+      if (!mayLackEntries) {
+        logs.forEach(
+            log ->
+                assertThat(
+                        store.read(
+                            log.id, log.entries.firstKey(), log.last().index(), Long.MAX_VALUE))
+                    .as("group %d after %s", log.id, story)
+                    .hasSize(log.entries.size()));
+      }
     }
   }
 

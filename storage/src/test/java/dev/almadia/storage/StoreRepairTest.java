@@ -138,6 +138,32 @@ class StoreRepairTest {
   }
 
   @Test
+  void aCutSparesTheEntriesBehindAHeaderThatNoStartNeeds() throws Exception {
+    Path root = temp.resolve("data");
+    try (RocksLogStore store = RocksLogStore.open(root, OPTIONS);
+        WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
+        FlushOptions flush = new FlushOptions()) {
+      store.write(synced(create(1)));
+      store.write(synced(add(1, 1, 1, 9, 6)));
+      PayloadWork.flush(store);
+      RocksFiles files = store.files();
+      for (long index : List.of(2, 9)) {
+        files.db().put(files.headers(), unlogged, Keys.entry(1, index), new byte[1]);
+        files.db().delete(files.log(1), unlogged, Keys.entry(1, index));
+      }
+      files.db().flush(flush, files.all());
+    }
+
+    try (DataDirectory directory = DataDirectory.openExisting(root);
+        StoreRepair repair =
+            StoreRepair.open(directory, OPTIONS, new StoreRepair.Order(STATE_GROUP, null, true))) {
+      repair.cutLogs(Set.of(1L));
+
+      assertThat(repair.groups().get(1L).endOffset()).isEqualTo(8);
+    }
+  }
+
+  @Test
   void replicasStartAgainWithoutTheirCheckpointOrAnUncommittedEntry() throws Exception {
     Path root = temp.resolve("data");
     try (RocksLogStore store = RocksLogStore.open(root, OPTIONS);

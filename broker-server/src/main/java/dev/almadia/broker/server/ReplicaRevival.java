@@ -93,7 +93,7 @@ final class ReplicaRevival {
             : List.of();
     losses.put(
         raftGroupId,
-        "it may forget producers' sequences, record ids, the outcomes of transactions and the progress of queues, and trimmed records may return"
+        "it may forget producers' sequences, record ids, the outcomes of transactions and the progress of queues, and trimmed or aborted records may return"
             + (unreadable.isEmpty()
                 ? ""
                 : "; it loses the records of the unreadable segments " + unreadable));
