@@ -144,7 +144,7 @@ public final class RepairCommand extends ConsoleCommand {
     List<RepairPlan.Replica> goOn =
         plan.replicas().stream().filter(one -> one.outcome() == Outcome.GOES_ON).toList();
     List<String> notes = new ArrayList<>();
-    if (plan.damage().contains("the device cannot read")) {
+    if (plan.damage().contains("cannot read") || plan.damage().contains("I/O error")) {
       notes.add(
           "a failed read may pass: if the disk works again, the broker starts without a repair");
     }
