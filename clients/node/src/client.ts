@@ -115,7 +115,7 @@ export class Client {
     const request = pb.GetLatestRequest.create({ topic, key: encode(key, 'key') });
     const found = await this.connection.call(pb.ConsumerServiceService.getLatest, request);
     const lost = Number(found.lostRecords);
-    if (lost) this.connection.log.warn(`${topic}/${found.partition} has lost records to damage (${lost}), so this look-up may be outdated`);
+    if (lost) this.connection.log.warn(`${topic}/${found.partition} has lost records to damage (${lost}), so this answer may be outdated`);
     return found.record ? recordOf(topic, found.partition, Number(found.offset), found.record, found.appendTimeMs) : null;
   }
 

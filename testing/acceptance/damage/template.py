@@ -80,7 +80,13 @@ class Template:
         return sorted({record.topic for record in self.records})
 
     def order(self, method: str, **fields: object) -> None:
-        wait_until(lambda: "error" not in self.rig.call(f"TopicService/{method}", **fields), f"{method} succeeds", 60)
+        def is_done() -> bool:
+            if error := self.rig.call(f"TopicService/{method}", **fields).get("error"):
+                self.rig.note(f"{method}: {error}")
+            # An earlier try with an unknown outcome may have created the topic.
+            return not error or "TOPIC_EXISTS" in error
+
+        wait_until(is_done, f"{method} succeeds", 60)
 
     def create(self, topic: str, config: dict[str, object]) -> None:
         self.order("CreateTopic", topic={"topic": topic, "partitions": 1, "replicationFactor": len(self.rig.ids), "config": config},

@@ -161,7 +161,7 @@ class ClientCore:
         request = GetLatestRequest(topic=topic, key=encode(key, "key"))
         found = yield from self._call("ConsumerService/GetLatest", request, GetLatestResponse)
         if found.lost_records:
-            LOG.warning("%s/%d has lost records to damage (%d), so this look-up may be outdated", topic, found.partition, found.lost_records)
+            LOG.warning("%s/%d has lost records to damage (%d), so this answer may be outdated", topic, found.partition, found.lost_records)
         return Record(topic, found.partition, found.offset, found.record, found.append_time_ms) if found.HasField("record") else None
 
     def _encode(self, topic: str, documents: Iterable[str], *, is_key: bool = False, subject: str = "", version: int = 0,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import com.google.common.collect.Maps;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Errors;
@@ -23,6 +24,7 @@ import dev.almadia.internal.v1.FindDamageResponse;
 import dev.almadia.internal.v1.GiveUpInSegmentsRequest;
 import dev.almadia.internal.v1.GiveUpInSegmentsResponse;
 import dev.almadia.internal.v1.InspectEntriesRequest;
+import dev.almadia.internal.v1.InspectEntriesResponse;
 import dev.almadia.internal.v1.LossServiceGrpc;
 import dev.almadia.internal.v1.ReplaceEntriesRequest;
 import dev.almadia.internal.v1.ReplaceEntriesResponse;
@@ -132,7 +134,8 @@ public final class BatchLosses {
                   .setGroupId(raftGroupId)
                   .addAllIndexes(indexes)
                   .build(),
-              local.logs::inspect)
+              local::inspect)
+          .thenApply(answers -> Maps.transformValues(answers, InspectEntriesResponse::getEvidence))
           .thenCompose(
               evidence ->
                   context

@@ -11,10 +11,10 @@ import dev.almadia.internal.v1.FindDamageResponse;
 import dev.almadia.internal.v1.GiveUpInSegmentsRequest;
 import dev.almadia.internal.v1.GiveUpInSegmentsResponse;
 import dev.almadia.internal.v1.InspectEntriesRequest;
+import dev.almadia.internal.v1.InspectEntriesResponse;
 import dev.almadia.internal.v1.LossServiceGrpc;
 import dev.almadia.internal.v1.ReplaceEntriesRequest;
 import dev.almadia.internal.v1.ReplaceEntriesResponse;
-import dev.almadia.internal.v1.ReplicaEvidence;
 import dev.almadia.internal.v1.SetSegmentAsideRequest;
 import dev.almadia.internal.v1.SetSegmentAsideResponse;
 import dev.almadia.raft.shard.GroupView;
@@ -39,8 +39,9 @@ final class LossServiceImpl extends LossServiceGrpc.LossServiceImplBase {
   }
 
   @Override
-  public void inspectEntries(InspectEntriesRequest request, StreamObserver<ReplicaEvidence> out) {
-    Answers.sendWhenDone(out, logs.inspect(request));
+  public void inspectEntries(
+      InspectEntriesRequest request, StreamObserver<InspectEntriesResponse> out) {
+    Answers.sendWhenDone(out, inspect(request));
   }
 
   @Override
@@ -59,6 +60,11 @@ final class LossServiceImpl extends LossServiceGrpc.LossServiceImplBase {
   public void setSegmentAside(
       SetSegmentAsideRequest request, StreamObserver<SetSegmentAsideResponse> out) {
     Answers.sendWhenDone(out, segments.setAside(request));
+  }
+
+  CompletableFuture<InspectEntriesResponse> inspect(InspectEntriesRequest request) {
+    return logs.inspect(request)
+        .thenApply(found -> InspectEntriesResponse.newBuilder().setEvidence(found).build());
   }
 
   CompletableFuture<FindDamageResponse> find(FindDamageRequest request) {

@@ -131,7 +131,10 @@ public final class SimSegments implements SegmentFiles {
 
   @Override
   public void setAside(long groupId, String name) {
-    Optional.of(new Name(groupId, name)).filter(files::containsKey).ifPresent(setAside::add);
+    Name file = new Name(groupId, name);
+    if (files.containsKey(file)) {
+      setAside.add(file);
+    }
   }
 
   public boolean isSetAside(Name name) {
