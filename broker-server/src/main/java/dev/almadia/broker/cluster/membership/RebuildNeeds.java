@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tells which local replicas only a whole rebuild can help: those with a problem, and those with
- * damage while entries cannot be repaired. Timer thread only.
+ * Tells which local replicas only a whole rebuild can help: those with a problem, those that stay
+ * blocked, and those with damage while entries cannot be repaired. Timer thread only.
  */
 final class RebuildNeeds {
   /** Damage gets so long to end with a good read. */
@@ -30,10 +30,11 @@ final class RebuildNeeds {
   /** Their Raft groups, ascending. Call it at least once in a few seconds. */
   SortedSet<Long> due(List<Long> withProblem) {
     SortedSet<Long> due = new TreeSet<>(withProblem);
-    Set<Long> damaged =
-        Features.isUsed(Feature.ENTRY_REPAIRS, context.image())
-            ? Set.of()
-            : new TreeSet<>(context.raft().withDamage());
+    Set<Long> damaged = new TreeSet<>(context.raft().withDamage());
+    if (Features.isUsed(Feature.ENTRY_REPAIRS, context.image())) {
+      // The others may have trimmed the entry that blocks a replica, and then no copy comes.
+      damaged.removeIf(raftGroupId -> !context.raft().isBlocked(raftGroupId));
+    }
     lasting.keySet().retainAll(damaged);
     for (long raftGroupId : damaged) {
       if (lasting

@@ -29,6 +29,7 @@ import java.util.function.Consumer;
 /** Damage that random faults must not cause, or seldom do. One script runs on a healed cluster. */
 final class DamageScripts {
   private static final int BATCHES = 8;
+  private static final long CATCH_UP_MILLIS = 5_000;
   private static final long RECOVER_PAUSE_MILLIS = 4_000;
 
   /** Longer than a broker waits before it gets its leaderships back. */
@@ -150,6 +151,11 @@ final class DamageScripts {
     all.forEach(id -> partition.damage(id, lost));
     up.stream().skip(1).forEach(id -> partition.damage(id, pieces.get(1)));
     all.forEach(id -> cluster.broker(id).bringUp());
+    if (lags && hasCopyFromMemory(partition, lost)) {
+      heal(partition);
+      checkRead(partition, 0, Long.MAX_VALUE, List.of());
+      return;
+    }
     if (random.chance(0.4)) {
       checkLeaderRests(partition);
       checkRead(partition, 0, lost.fromOffset(), List.of());
@@ -157,6 +163,16 @@ final class DamageScripts {
     }
     restartSome(all);
     giveUp(partition, lost);
+  }
+
+  /**
+   * A leader's start loads its newest entries, so the replica that was away may still get this one.
+   */
+  private boolean hasCopyFromMemory(KnownPartition partition, Piece piece) {
+    cluster.runFor(CATCH_UP_MILLIS);
+    return partition.brokers().stream()
+        .map(partition::log)
+        .anyMatch(log -> log.holds(piece.place()) && !log.isEntryBad(piece.place()));
   }
 
   private void giveUp(KnownPartition partition, Piece lost) {
