@@ -15,6 +15,7 @@ import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.RaftGroups;
 import dev.almadia.simulation.disk.Flaw;
 import dev.almadia.simulation.disk.SimDisk;
+import dev.almadia.simulation.disk.StoredGroup;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.CandidateState;
 import dev.almadia.v1.ClusterServiceGrpc;
@@ -95,6 +96,28 @@ class LastCopiesTest {
     await(() -> raft(3).damage(GROUP).isEmpty());
     DamagedStart.ask(cluster, 1);
     await(() -> !disk(1).incarnation().equals(incarnation));
+  }
+
+  @Test
+  void aReplicaThatNeedsAnEntryWhichTheOthersHaveTrimmedIsRebuilt() {
+    start(WITH_REPAIRS, 1, 2, 3);
+    blockAtATrimmedEntry(3);
+
+    await(() -> isRebuilt(3));
+    SimClusterTest.rests(cluster);
+  }
+
+  private void blockAtATrimmedEntry(int broker) {
+    StoredGroup log = disk(broker).find(GROUP);
+    for (int i = 0; i < 30 && log.checkpoint().index() + 2 > log.commitIndex(); i++) {
+      produce(1);
+    }
+    cluster.broker(broker).kill(false);
+    disk(broker).damagePayload(GROUP, log.checkpoint().index() + 1, Flaw.WRONG_BYTES);
+    raft(1).advanceLogStart(GROUP, log.lastIndex());
+    cluster.runFor(3_000);
+    cluster.broker(broker).start();
+    await(() -> raft(broker).isBlocked(GROUP));
   }
 
   @Test
