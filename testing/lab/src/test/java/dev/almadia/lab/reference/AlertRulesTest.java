@@ -8,6 +8,7 @@ import dev.almadia.codec.text.Explanations;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -93,7 +94,9 @@ class AlertRulesTest {
         sources.append(Files.readString(file));
       }
     }
-    return find("\"([A-Z_]+)\",", sources.toString());
+    Set<String> codes = new HashSet<>(find("\"([A-Z_]+)\",", sources.toString()));
+    codes.addAll(find("\\.setCode\\(\"([A-Z_]+)\"", sources.toString()));
+    return codes;
   }
 
   private static String field(String rule, String key) {
