@@ -118,7 +118,10 @@ groups:
 
       # A replica can be repaired between two scrapes. The counters still show that its disk has failed.
       - alert: AlmadiaReplicaDamaged
-        expr: almadia_replicas_damaged > 0 or increase(almadia_store_corrupt_reads_total[10m]) > 0 or increase(almadia_repaired_entries_total[10m]) > 0
+        expr: >-
+          almadia_replicas_damaged > 0
+          or increase(almadia_store_corrupt_reads_total[10m]) > 0
+          or increase(almadia_repaired_entries_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} found damaged data on its disk"
