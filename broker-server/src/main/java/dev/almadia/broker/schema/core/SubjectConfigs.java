@@ -19,6 +19,9 @@ public final class SubjectConfigs {
           .setCompatibility(Compatibility.COMPATIBILITY_BACKWARD)
           .setCompatibilityPolicy(CompatibilityPolicy.COMPATIBILITY_POLICY_STRICT)
           .setMode(SubjectMode.SUBJECT_MODE_READWRITE)
+          .setNormalize(false)
+          .setValidateFields(false)
+          .setValidateNewSchemas(true)
           .build();
 
   private SubjectConfigs() {}
