@@ -20,6 +20,15 @@ public interface ParsedSchema {
   }
 
   /**
+   * The text of {@code format=resolved}: Avro's has the types of its references inlined.
+   *
+   * @throws InvalidSchemaException if that text would have too many levels
+   */
+  default String resolved() throws InvalidSchemaException {
+    return text();
+  }
+
+  /**
    * A SHA-256 that equal schemas share. It names the references, without their content. Brokers
    * store it, so it must never change.
    */

@@ -54,7 +54,8 @@ public final class AvroSchema implements ParsedSchema {
     }
     SchemaParser parsed = SchemaParser.parse(text, strictness);
     Linker linked = Linker.link(parsed, typesOfAll(direct), strictness);
-    String print = SchemaPrinter.text(linked);
+    String print =
+        SchemaPrinter.text(linked.root(), linked.ownTypes().keySet(), linked.visibleNames());
     parsed.checkNames(print);
     if (strictness == Strictness.NEW) {
       Defaults.check(linked.ownTypes().values());
@@ -87,6 +88,13 @@ public final class AvroSchema implements ParsedSchema {
   @Override
   public String text() {
     return text;
+  }
+
+  @Override
+  public String resolved() throws InvalidSchemaException {
+    Set<String> names = new HashSet<>();
+    typesOfAll(List.of(this)).forEach(types -> names.addAll(types.keySet()));
+    return SchemaPrinter.text(root, names, names);
   }
 
   @Override

@@ -37,11 +37,11 @@ final class SchemaPrinter {
     this.visibleNames = visibleNames;
   }
 
-  /** The text that reads return. The types of references appear by name. */
-  static String text(Linker linked) throws InvalidSchemaException {
-    SchemaPrinter printer =
-        new SchemaPrinter(Purpose.TEXT, linked.ownTypes().keySet(), linked.visibleNames());
-    printer.type(linked.root(), "", 0);
+  /** A text that defines the given types. All others appear by name. */
+  static String text(Type root, Set<String> definedNames, Set<String> visibleNames)
+      throws InvalidSchemaException {
+    SchemaPrinter printer = new SchemaPrinter(Purpose.TEXT, definedNames, visibleNames);
+    printer.type(root, "", 0);
     // Definitions move to their first use, so a flat text can have a deep print.
     if (printer.levelMax > SchemaLimits.LEVELS) {
       throw new InvalidSchemaException("it is nested more than 100 levels deep");

@@ -94,6 +94,7 @@ class AvroBoundsTest {
 
     assertThat(ints.identity()).isEqualTo(longs.identity());
     assertThat(ints.lookupIdentity()).isNotEqualTo(longs.lookupIdentity());
+    assertThatThrownBy(ints::resolved).hasMessageContaining("100 levels");
     assertThat(ints.weight()).isLessThan(5_000);
     assertThat(longs.read(ints, false).conflicts()).isEmpty();
     assertThat(ints.read(longs, false).conflicts())

@@ -127,6 +127,8 @@ class AvroSchemaTest {
     ParsedSchema other = parse(text, parse(record("a.Money")));
 
     assertThat(referring.text()).doesNotContain("cents");
+    assertThat(referring.resolved()).isEqualTo(inlined.text());
+    assertThat(parse("'a.Order'", referring).resolved()).isEqualTo(inlined.text());
     assertThat(referring.lookupIdentity()).isEqualTo(inlined.lookupIdentity());
     assertThat(referring.identity()).isNotEqualTo(inlined.identity()).isEqualTo(other.identity());
     assertThat(referring.lookupIdentity()).isNotEqualTo(other.lookupIdentity());
