@@ -58,7 +58,7 @@ final class Compiler {
 
   /** About how many bytes of heap the nodes and patterns hold, once the validator has used them. */
   long weight() {
-    return 2_000L * found.size() + 2_000L * patterns.size() + 200L * patternCharacters;
+    return 1_700L * found.size() + 500L * patterns.size() + 200L * patternCharacters;
   }
 
   /** The node of a subschema. What is no schema allows everything. */

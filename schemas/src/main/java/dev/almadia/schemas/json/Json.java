@@ -54,6 +54,19 @@ final class Json {
     return node.canConvertToExactIntegral() ? Types.INTEGER : Types.FRACTION;
   }
 
+  /** About how many bytes of heap the tree and its rules hold, beside the characters. */
+  long weight() {
+    return 220 * valuesIn(node);
+  }
+
+  private static long valuesIn(JsonNode node) {
+    long count = 1;
+    for (JsonNode child : node) {
+      count += valuesIn(child);
+    }
+    return count;
+  }
+
   boolean is(int kinds) {
     return (kind(node) & kinds) != 0;
   }

@@ -74,7 +74,7 @@ public final class JsonSchema implements ParsedSchema {
           root,
           identity,
           sha256(identity.toString(StandardCharsets.ISO_8859_1) + contents),
-          1_000 + 40L * bytes.length + compiler.weight());
+          1_000 + 3L * bytes.length + json.weight() + compiler.weight());
     } catch (MismatchException e) {
       throw new InvalidSchemaException(String.valueOf(e.getMessage()));
     } catch (Steps.Undecided e) {

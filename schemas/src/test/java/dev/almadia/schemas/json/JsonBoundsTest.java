@@ -82,6 +82,14 @@ class JsonBoundsTest {
   }
 
   @Test
+  void textWeighsLessThanValuesOfTheSameLength() {
+    assertThat(schema("{'description':'" + "x".repeat(30_000) + "'}").weight())
+        .isBetween(60_000L, 100_000L);
+    assertThat(schema("{'examples':[" + "{},".repeat(10_000) + "1]}").weight())
+        .isGreaterThan(1_000_000);
+  }
+
+  @Test
   void aThousandReferencedSchemasShareTheirNodes() {
     ParsedSchema schema = schema("{'type':'integer'}");
     for (int i = 0; i < 1_000; i++) {
