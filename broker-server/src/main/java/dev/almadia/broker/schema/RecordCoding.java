@@ -31,10 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.function.ToIntFunction;
 
-/**
- * Serves Encode and Decode. They have a lane of the read pool, so registrations do not wait for
- * them. Any thread.
- */
+/** Serves Encode and Decode. Any thread. */
 final class RecordCoding {
   private static final int ITEMS_MAX = 10_000;
 
@@ -59,12 +56,17 @@ final class RecordCoding {
   // Written when a catch-up has changed nothing, read by all calls.
   private volatile Deadline quietUntil;
 
-  RecordCoding(BrokerContext broker, SchemaLog log, ParsedSchemas cache, SubjectRights rights) {
+  RecordCoding(
+      BrokerContext broker,
+      SchemaLog log,
+      ParsedSchemas cache,
+      SubjectRights rights,
+      TopicTurns turns) {
     this.broker = broker;
     this.log = log;
     this.cache = cache;
     this.rights = rights;
-    this.work = new SchemaWork(broker.readPool());
+    this.work = new SchemaWork(broker.readPool(), turns);
     this.quietUntil = broker.deadlineAfter(0);
   }
 
@@ -89,6 +91,7 @@ final class RecordCoding {
                     .thenCompose(
                         registry ->
                             work.run(
+                                request.getTopic(),
                                 request,
                                 call,
                                 () ->
@@ -126,6 +129,7 @@ final class RecordCoding {
                     .thenCompose(
                         decoder ->
                             work.run(
+                                request.getTopic(),
                                 request,
                                 call,
                                 () -> Decision.accept(decodeSome(decoder, request, call)))));
@@ -143,7 +147,10 @@ final class RecordCoding {
             config,
             request.getIncludeDefaults());
     return work.run(
-            request, call, () -> Decision.accept(decoder.doubtAbout(request.getRecordsList())))
+            request.getTopic(),
+            request,
+            call,
+            () -> Decision.accept(decoder.doubtAbout(request.getRecordsList())))
         .thenCompose(
             doubt -> {
               boolean isQuiet = doubt == Doubt.SLIGHT && known != null && !quietUntil.isExpired();

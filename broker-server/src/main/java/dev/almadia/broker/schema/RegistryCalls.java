@@ -69,12 +69,13 @@ final class RegistryCalls {
   private final SchemaWork work;
   private final long bytesMax;
 
-  RegistryCalls(BrokerContext broker, SchemaLog log, ParsedSchemas cache, long bytesMax) {
+  RegistryCalls(
+      BrokerContext broker, SchemaLog log, ParsedSchemas cache, long bytesMax, TopicTurns turns) {
     this.broker = broker;
     this.log = log;
     this.cache = cache;
     this.rights = new SubjectRights(broker.access());
-    this.work = new SchemaWork(broker.readPool());
+    this.work = new SchemaWork(broker.readPool(), turns);
     this.bytesMax = bytesMax;
   }
 

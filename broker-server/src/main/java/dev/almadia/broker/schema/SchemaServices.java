@@ -12,14 +12,17 @@ import io.grpc.ServerServiceDefinition;
 public final class SchemaServices implements AutoCloseable {
   private final BrokerContext broker;
   private final SchemaLog log;
-  private final ParsedSchemas cache = new ParsedSchemas(ParsedSchemas.CACHE_BYTES);
+  private final ParsedSchemas cache = new ParsedSchemas(Runtime.getRuntime().maxMemory() / 8);
+  private final TopicTurns turns;
   private final RegistryCalls calls;
 
   /** The limit is the setting {@code schema-memory-bytes}. */
-  public SchemaServices(BrokerContext broker, SchemaLog log, long bytesMax) {
+  public SchemaServices(BrokerContext broker, SchemaLog log, long bytesMax, int readThreads) {
     this.broker = broker;
     this.log = log;
-    this.calls = new RegistryCalls(broker, log, cache, bytesMax);
+    // One thread of the pool stays free for reads.
+    this.turns = new TopicTurns(Math.max(1, readThreads - 1));
+    this.calls = new RegistryCalls(broker, log, cache, bytesMax, turns);
   }
 
   public SchemaLog log() {
@@ -28,11 +31,12 @@ public final class SchemaServices implements AutoCloseable {
 
   /** The checks of topics, for the produce paths. */
   public SchemaChecks newChecks() {
-    return new TopicChecks(broker, log, cache);
+    return new TopicChecks(broker, log, cache, turns);
   }
 
   public ServerServiceDefinition forClients() {
-    RecordCoding coding = new RecordCoding(broker, log, cache, new SubjectRights(broker.access()));
+    RecordCoding coding =
+        new RecordCoding(broker, log, cache, new SubjectRights(broker.access()), turns);
     return ServerServiceDefinition.builder(SchemaServiceGrpc.getServiceDescriptor())
         .addMethod(SchemaServiceGrpc.getRegisterSchemaMethod(), Answers.unary(calls::register))
         .addMethod(SchemaServiceGrpc.getLookupSchemaMethod(), Answers.unary(calls::lookup))

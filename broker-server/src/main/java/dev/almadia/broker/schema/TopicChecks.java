@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.schema;
 
+import com.google.common.collect.Iterators;
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.produce.SchemaChecks;
+import dev.almadia.broker.partition.produce.SchemaChecks.BadRecord;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.RetryBudget;
@@ -18,8 +20,12 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Record;
 import io.grpc.Deadline;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the batches of checked topics. Any thread; nothing blocks.
@@ -34,87 +40,123 @@ final class TopicChecks implements SchemaChecks {
   /** How long a batch may hold a thread. Each record is bounded, but a batch can have a million. */
   private static final long WORK_MS = 5_000;
 
-  /**
-   * The result of one pass over a batch.
-   *
-   * @param isFinal whether it holds in every newer state of the registry
-   */
-  private record Verdict(List<BadRecord> bad, boolean isFinal) {}
+  /** A turn ends with the first record after this time. */
+  private static final long TURN_MS = 20;
 
   private final BrokerContext broker;
   private final SchemaLog log;
   private final ParsedSchemas cache;
+  private final TopicTurns turns;
   private final LiveSubjects liveSubjects = new LiveSubjects();
 
-  TopicChecks(BrokerContext broker, SchemaLog log, ParsedSchemas cache) {
+  TopicChecks(BrokerContext broker, SchemaLog log, ParsedSchemas cache, TopicTurns turns) {
     this.broker = broker;
     this.log = log;
     this.cache = cache;
+    this.turns = turns;
   }
 
   @Override
   public CompletableFuture<List<BadRecord>> find(
       TopicImage topic, Iterable<Record> records, boolean isSmall, CallContext call) {
+    Function<Registry, CompletableFuture<Pass>> onPool =
+        registry -> new Pass(registry, topic, records).onPool(TopicTurns.Kind.PARALLEL, call);
     Registry known = log.known();
     if (known == null) {
-      return log.current(call.deadline())
-          .thenCompose(current -> onPool(checkerOf(current, topic), records, call))
-          .thenApply(Verdict::bad);
+      return log.current(call.deadline()).thenCompose(onPool).thenApply(pass -> pass.bad);
     }
-    RecordChecker checker = checkerOf(known, topic);
-    CompletableFuture<Verdict> first =
-        isSmall && checker.isQuick() ? here(checker, records) : onPool(checker, records, call);
+    Pass quick = new Pass(known, topic, records);
+    CompletableFuture<Pass> first =
+        isSmall && quick.newChecker().isQuick() ? quick.here() : onPool.apply(known);
     return first
         .thenCompose(
-            verdict ->
-                verdict.isFinal
+            pass ->
+                pass.isFinal
                     ? first
                     : log.current(call.deadline())
                         .thenCompose(
-                            current ->
-                                current.equals(known)
-                                    ? first
-                                    : onPool(checkerOf(current, topic), records, call)))
-        .thenApply(Verdict::bad);
+                            current -> current.equals(known) ? first : onPool.apply(current)))
+        .thenApply(pass -> pass.bad);
   }
 
-  private RecordChecker checkerOf(Registry registry, TopicImage topic) {
-    return new RecordChecker(registry, cache, liveSubjects, topic.name(), topic.config());
-  }
+  /**
+   * One pass over a batch. Between its turns it holds neither inflated records nor a parsed schema,
+   * so the number of threads bounds both.
+   */
+  private final class Pass {
+    private final Registry registry;
+    private final TopicImage topic;
+    private final Iterable<Record> records;
+    private final List<BadRecord> bad = new ArrayList<>();
 
-  private CompletableFuture<Verdict> onPool(
-      RecordChecker checker, Iterable<Record> records, CallContext call) {
-    RetryBudget budget = RetryBudget.of(broker, call.deadline(), POOL_WAIT_MS);
-    return broker
-        .readPool()
-        .supply(() -> Async.decided(here(checker, records)).join().value(), budget);
-  }
+    /** Whether the result holds in every newer state of the registry. */
+    private boolean isFinal = true;
 
-  /** Even an Error only fails the future, so that no record can halt the broker. */
-  private CompletableFuture<Verdict> here(RecordChecker checker, Iterable<Record> records) {
-    return CompletableFuture.completedFuture(records).thenApply(all -> pass(checker, all));
-  }
+    private boolean isDone;
+    private int checked;
+    private long workNanos;
 
-  private Verdict pass(RecordChecker checker, Iterable<Record> records) {
-    Deadline until = checker.isQuick() ? null : broker.deadlineAfter(WORK_MS);
-    List<BadRecord> bad = new ArrayList<>();
-    boolean isFinal = true;
-    int index = 0;
-    for (Record record : records) {
-      if (until != null && until.isExpired()) {
-        throw new BrokerException(tooSlow());
-      }
-      RecordChecker.Finding finding = checker.check(record);
-      if (finding != null) {
-        isFinal &= finding.isFinal();
-        bad.add(badRecord(index, finding.mismatch()));
-        if (bad.size() == BAD_RECORDS_MAX) {
-          break;
-        }
-      }
-      index++;
+    Pass(Registry registry, TopicImage topic, Iterable<Record> records) {
+      this.registry = registry;
+      this.topic = topic;
+      this.records = records;
     }
-    return new Verdict(bad, isFinal);
+
+    RecordChecker newChecker() {
+      return new RecordChecker(registry, cache, liveSubjects, topic.name(), topic.config());
+    }
+
+    CompletableFuture<Pass> onPool(TopicTurns.Kind kind, CallContext call) {
+      return turns
+          .run(topic.name(), kind, () -> submit(call.deadline()))
+          .thenCompose(
+              same ->
+                  isDone
+                      ? CompletableFuture.completedFuture(this)
+                      : onPool(TopicTurns.Kind.CONTINUED, call));
+    }
+
+    private CompletableFuture<Pass> submit(@Nullable Deadline deadline) {
+      if (workNanos > TimeUnit.MILLISECONDS.toNanos(WORK_MS)) {
+        return Async.refused(tooSlow());
+      }
+      return deadline != null && deadline.isExpired()
+          ? Async.refused(Errors.throttled("schema checks", 0))
+          : broker
+              .readPool()
+              .supply(
+                  () -> Async.decided(here()).join().value(),
+                  RetryBudget.of(broker, deadline, POOL_WAIT_MS));
+    }
+
+    /** Even an Error only fails the future, so that no record can halt the broker. */
+    CompletableFuture<Pass> here() {
+      return CompletableFuture.completedFuture(this).thenApply(Pass::turn);
+    }
+
+    /** A quick check takes one turn. */
+    private Pass turn() {
+      RecordChecker checker = newChecker();
+      long openedNanos = broker.nanoTime();
+      Iterator<Record> rest = records.iterator();
+      Iterators.advance(rest, checked);
+      long startNanos = broker.nanoTime();
+      // A large batch gets longer turns, because each must find its place again.
+      long turnNanos = TimeUnit.MILLISECONDS.toNanos(TURN_MS) + 4 * (startNanos - openedNanos);
+      boolean hasTime = true;
+      while (hasTime && rest.hasNext() && bad.size() < BAD_RECORDS_MAX) {
+        RecordChecker.Finding finding = checker.check(rest.next());
+        if (finding != null) {
+          isFinal &= finding.isFinal();
+          bad.add(badRecord(checked, finding.mismatch()));
+        }
+        checked++;
+        hasTime = checker.isQuick() || broker.nanoTime() - startNanos < turnNanos;
+      }
+      isDone = !rest.hasNext() || bad.size() == BAD_RECORDS_MAX;
+      workNanos += broker.nanoTime() - startNanos;
+      return this;
+    }
   }
 
   private static BadRecord badRecord(int index, Mismatch mismatch) {

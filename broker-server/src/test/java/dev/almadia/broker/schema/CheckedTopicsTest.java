@@ -177,6 +177,19 @@ class CheckedTopicsTest {
     }
   }
 
+  @Test
+  void aCheckOfSeveralTurnsVisitsEachRecordOnce() {
+    create("slow", 1, "schema_value: SCHEMA_CHECK_PLAIN");
+    ok(
+        "RegisterSchema",
+        "subject: 'slow-value' schema {type: SCHEMA_TYPE_JSON text: '{\"pattern\":\"^([a-z]+ ?)*$\"}'}");
+    String slow = "records {value: '\"" + "a".repeat(20_000) + ".\"'} ";
+    String quick = "records {value: '\"a\"'} ";
+
+    assertThat(produce(1, "slow", batch(slow + quick + slow + slow + quick + slow)))
+        .contains(MISMATCH, "records=0,2,3,5,");
+  }
+
   private static String compressed(RecordSet set) {
     byte[] plain = set.toByteArray();
     byte[] data = Codecs.compress(Codec.CODEC_GZIP, plain, 0, plain.length);

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * cache after it. The keys are identities, which mean the same in every state of the registry.
  */
 public final class ParsedSchemas {
+  /** Enough for the reader of one topic. A broker sizes its cache by the heap. */
   public static final long CACHE_BYTES = 32 << 20;
 
   /** A schema, with the keys of all that it refers to, each before its own references. */
