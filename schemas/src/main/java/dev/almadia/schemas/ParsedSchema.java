@@ -62,8 +62,8 @@ public interface ParsedSchema {
   /**
    * Checks all of a key or value.
    *
-   * @param payload the bytes after Confluent's prefix
-   * @param message Protobuf's message indexes; empty for the first message
+   * @param payload a plain record, or that of a {@link Reading}
+   * @param message its position in Protobuf's descriptor; empty for the first message
    */
   void check(ByteString payload, List<Integer> message) throws MismatchException;
 
@@ -79,6 +79,35 @@ public interface ParsedSchema {
   /** Turns one JSON document into a payload that {@link #check} accepts. */
   ByteString encode(String json, List<Integer> message) throws MismatchException;
 
+  /** What a record may mean, since serializers differ; at least one. It checks no payload. */
+  default List<Reading> readings(Framed record) throws MismatchException {
+    return List.of(new Reading("", record.bytes(), List.of()));
+  }
+
+  /**
+   * The forms of an encoded payload that all of Confluent's deserializers read rightly. Serializers
+   * write the first.
+   *
+   * @throws MismatchException if there is none
+   */
+  default List<Framed> framings(ByteString payload, List<Integer> message)
+      throws MismatchException {
+    return List.of(new Framed(payload));
+  }
+
+  /**
+   * How Confluent's Java client numbers the messages of {@link #text}. Equal identities can differ
+   * in it. It is 0 if they cannot. Brokers store it, so it must never change.
+   */
+  default long numbering() {
+    return 0;
+  }
+
+  /** The same schema, with the {@link #numbering} of Java's {@code normalize.schemas}. */
+  default ParsedSchema normalized() throws InvalidSchemaException {
+    return this;
+  }
+
   /** The names of the top-level fields. */
   List<String> fieldNames(List<Integer> message) throws MismatchException;
 
@@ -90,7 +119,7 @@ public interface ParsedSchema {
   FieldType typeOf(@Nullable String field, List<Integer> message) throws MismatchException;
 
   /**
-   * The indexes of a Protobuf message.
+   * The position of a Protobuf message in the descriptor.
    *
    * @param name with or without the package; empty for the first message
    */

@@ -141,11 +141,7 @@ final class RecordCoding {
     Registry known = log.known();
     RecordDecoder decoder =
         new RecordDecoder(
-            Objects.requireNonNullElse(known, Registry.EMPTY),
-            cache,
-            request.getTopic(),
-            config,
-            request.getIncludeDefaults());
+            Objects.requireNonNullElse(known, Registry.EMPTY), cache, request, config);
     return work.run(
             request.getTopic(),
             request,
@@ -163,12 +159,7 @@ final class RecordCoding {
                         if (doubt == Doubt.SLIGHT && current.equals(known)) {
                           quietUntil = broker.deadlineAfter(QUIET_MS);
                         }
-                        return new RecordDecoder(
-                            current,
-                            cache,
-                            request.getTopic(),
-                            config,
-                            request.getIncludeDefaults());
+                        return new RecordDecoder(current, cache, request, config);
                       });
             });
   }

@@ -5,9 +5,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.schemas.Comparison;
 import dev.almadia.schemas.FieldType;
+import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
+import dev.almadia.schemas.Reading;
 import dev.almadia.schemas.Strictness;
 import dev.almadia.v1.SchemaType;
 import java.util.ArrayDeque;
@@ -142,6 +144,20 @@ public final class AvroSchema implements ParsedSchema {
     } catch (Misfit e) {
       throw e.toMismatch();
     }
+  }
+
+  @Override
+  public List<Reading> readings(Framed record) throws MismatchException {
+    return root.kind == Kind.BYTES
+        ? RawBytes.readings(root, record.bytes())
+        : ParsedSchema.super.readings(record);
+  }
+
+  @Override
+  public List<Framed> framings(ByteString payload, List<Integer> message) {
+    return root.kind == Kind.BYTES
+        ? RawBytes.framings(root, payload)
+        : List.of(new Framed(payload));
   }
 
   @Override

@@ -39,7 +39,16 @@ final class FileCompiler {
     if (!isBase64(input.strip())) {
       return compileText(input, references, strictness);
     }
-    Print print = print(input, references, strictness);
+    return compileDescriptor(input, references, strictness, true);
+  }
+
+  static Compiled compileDescriptor(
+      String base64,
+      Map<String, ProtoFile> references,
+      Strictness strictness,
+      boolean spellsEntries)
+      throws InvalidSchemaException {
+    Print print = print(base64, references, strictness, spellsEntries);
     Compiled compiled;
     try {
       compiled = compileText(print.text(), references, strictness);
@@ -64,7 +73,10 @@ final class FileCompiler {
   private record Print(String text, List<String> messages) {}
 
   private static Print print(
-      String base64, Map<String, ProtoFile> references, Strictness strictness)
+      String base64,
+      Map<String, ProtoFile> references,
+      Strictness strictness,
+      boolean spellsEntries)
       throws InvalidSchemaException {
     FileDescriptorProto descriptor;
     try {
@@ -81,7 +93,8 @@ final class FileCompiler {
           "it is neither a .proto text nor a base64 FileDescriptorProto");
     }
     Linker linker = link(descriptor, references, strictness);
-    return new Print(Printer.print(linker), List.copyOf(linker.file.messages.keySet()));
+    return new Print(
+        Printer.print(linker, spellsEntries), List.copyOf(linker.file.messages.keySet()));
   }
 
   private static Compiled compileText(

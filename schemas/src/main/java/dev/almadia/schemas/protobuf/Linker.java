@@ -150,6 +150,14 @@ final class Linker {
     for (DescriptorProto.Builder nested : Parts.messages(message)) {
       type.nested.add(declare(nested, scope, level + 1));
     }
+    // The options of a text are not read yet, so only map<> has set this one.
+    type.isDeclaredByField = message.getOptions().getMapEntry();
+    for (FieldDescriptorProto.Builder field : Parts.fields(message)) {
+      if (field.getType() == TYPE_GROUP
+          && type.members.get(field.getTypeName()) instanceof MessageType group) {
+        group.isDeclaredByField = true;
+      }
+    }
     for (EnumDescriptorProto.Builder nested : Parts.enums(message)) {
       declare(nested, scope);
     }

@@ -1,43 +1,118 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.schemas.protobuf;
 
+import com.google.protobuf.ByteString;
+import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.MismatchException;
-import dev.almadia.schemas.SchemaLimits;
+import dev.almadia.schemas.Reading;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The indexes by which a record names its message: its place in the file, then in each message
  * around it.
  *
- * <p>Python's client counts the entry types of maps among the nested messages, and Node's does not.
- * Reading counts them first. So only indexes that count them are sure to name the same message
- * again, and writing counts them.
+ * <p>A map declares a nested entry type, and Confluent's clients disagree on whether it has a
+ * place. In {@code message A { map<..> m = 1; message B {} message C {} }}, [0, 1] is Python's B
+ * and Node's C.
  */
 final class MessageIndexes {
+  private enum Count {
+    /** Python's, that of Java's generated classes, and that of Encode before 0.5.0. */
+    DESCRIPTOR,
+    /** Node's, and that of Java's serializer with normalize.schemas. */
+    WITHOUT_MAPS,
+    /** Java's otherwise: the message statements of the registry's text. */
+    TEXT;
+
+    List<MessageType> among(List<MessageType> types) {
+      return switch (this) {
+        case DESCRIPTOR -> types;
+        case WITHOUT_MAPS -> types.stream().filter(type -> !type.isMapEntry).toList();
+        case TEXT -> types.stream().filter(type -> !type.isDeclaredByField).toList();
+      };
+    }
+  }
+
   private MessageIndexes() {}
 
-  static MessageType select(ProtoFile file, List<Integer> indexes) throws MismatchException {
+  /** The message at a position of the descriptor. */
+  static MessageType select(ProtoFile file, List<Integer> position) throws MismatchException {
     if (file.topMessages.isEmpty()) {
       throw new MismatchException("", "the schema has no message");
     }
-    if (indexes.isEmpty()) {
-      return file.topMessages.get(0);
-    }
-    MessageType found = follow(file, indexes, true);
-    found = found != null ? found : follow(file, indexes, false);
+    MessageType found =
+        position.isEmpty() ? file.topMessages.get(0) : follow(file, position, Count.DESCRIPTOR);
     if (found == null) {
-      throw new MismatchException(
-          "",
-          "the schema has no message with the indexes "
-              + Source.shorten(
-                  indexes.subList(0, Math.min(indexes.size(), SchemaLimits.LEVELS)).toString()));
+      throw unknown(position);
     }
     return found;
   }
 
-  /** Empty for the first message, as Confluent's prefix writes it. */
+  static List<Reading> readings(ProtoFile file, Framed record) throws MismatchException {
+    List<Integer> indexes = record.indexes();
+    if (indexes.size() <= 1) {
+      return List.of(new Reading(select(file, indexes).fullName, record.bytes(), indexes));
+    }
+    List<Reading> readings =
+        (record.isPadded() ? Stream.of(Count.WITHOUT_MAPS) : Stream.of(Count.values()))
+            .flatMap(count -> Stream.ofNullable(follow(file, indexes, count)))
+            .filter(type -> !type.isMapEntry)
+            .distinct()
+            .map(
+                type ->
+                    new Reading(
+                        type.fullName, record.bytes(), indexesOf(file, type, Count.DESCRIPTOR)))
+            .toList();
+    if (readings.isEmpty()) {
+      throw unknown(indexes);
+    }
+    return readings;
+  }
+
+  static List<Framed> framings(ProtoFile file, ByteString payload, List<Integer> position)
+      throws MismatchException {
+    if (position.size() <= 1) {
+      return List.of(new Framed(payload, position, false));
+    }
+    MessageType type = select(file, position);
+    List<Integer> indexes = indexesOf(file, type, Count.WITHOUT_MAPS);
+    // Python's deserializer is given its class, and only needs the indexes to lead somewhere.
+    if (follow(file, indexes, Count.TEXT) != type
+        || follow(file, indexes, Count.DESCRIPTOR) == null) {
+      throw new MismatchException(
+          "",
+          "Confluent's clients number "
+              + Source.quote(type.fullName)
+              + " differently, so some would not read it. Register a version that declares each"
+              + " nested message before the maps and groups beside it");
+    }
+    return List.of(new Framed(payload, indexes, false), new Framed(payload, indexes, true));
+  }
+
+  /** A hash of how the text declares each map that moves a message; 0 if none does. */
+  static long numbering(List<MessageType> types) {
+    long hash = 0;
+    for (MessageType type : types.subList(0, lastMessage(types) + 1)) {
+      long own = type.isMapEntry ? (type.isDeclaredByField ? 1 : 2) : numbering(type.nested);
+      hash = Long.rotateLeft(hash * 0x9E3779B97F4A7C15L, 31) + own;
+    }
+    return hash;
+  }
+
+  /** The place of the last type that is no map's entry, or -1. */
+  static int lastMessage(List<MessageType> types) {
+    int last = types.size() - 1;
+    while (last >= 0 && types.get(last).isMapEntry) {
+      last--;
+    }
+    return last;
+  }
+
+  /** The position of a message in the descriptor; empty for the first. */
   static List<Integer> of(ProtoFile file, String name) throws MismatchException {
     MessageType first = select(file, List.of());
     String bare = name.startsWith(".") ? name.substring(1) : name;
@@ -53,35 +128,37 @@ final class MessageIndexes {
               + "; its first is "
               + Source.quote(first.fullName));
     }
-    if (type == first) {
-      return List.of();
-    }
+    return type == first ? List.of() : indexesOf(file, type, Count.DESCRIPTOR);
+  }
+
+  private static List<Integer> indexesOf(ProtoFile file, MessageType type, Count count) {
     List<Integer> indexes = new ArrayList<>();
     List<MessageType> siblings = file.topMessages;
     String path = type.fullName + ".";
     int dot = path.indexOf('.', file.packageName.length() + 1);
     while (dot >= 0) {
-      int index = siblings.indexOf(file.messages.get(path.substring(0, dot)));
-      indexes.add(index);
-      siblings = siblings.get(index).nested;
+      MessageType step = Objects.requireNonNull(file.messages.get(path.substring(0, dot)));
+      indexes.add(count.among(siblings).indexOf(step));
+      siblings = step.nested;
       dot = path.indexOf('.', dot + 1);
     }
     return List.copyOf(indexes);
   }
 
-  private static @Nullable MessageType follow(
-      ProtoFile file, List<Integer> indexes, boolean countsEntries) {
+  private static @Nullable MessageType follow(ProtoFile file, List<Integer> indexes, Count count) {
     MessageType found = null;
     for (int index : indexes) {
-      List<MessageType> siblings = found == null ? file.topMessages : found.nested;
-      if (!countsEntries) {
-        siblings = siblings.stream().filter(type -> !type.isMapEntry).toList();
-      }
-      if (index < 0 || index >= siblings.size() || siblings.get(index).isMapEntry) {
+      List<MessageType> siblings = count.among(found == null ? file.topMessages : found.nested);
+      if (index < 0 || index >= siblings.size()) {
         return null;
       }
       found = siblings.get(index);
     }
     return found;
+  }
+
+  private static MismatchException unknown(List<Integer> indexes) {
+    return new MismatchException(
+        "", "the schema has no message with the indexes " + Source.shorten(indexes.toString()));
   }
 }

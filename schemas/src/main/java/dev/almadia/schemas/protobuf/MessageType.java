@@ -28,6 +28,9 @@ final class MessageType {
   boolean isMapEntry;
   WellKnown wellKnown = WellKnown.NONE;
 
+  /** Whether a map or group declares it, and no message statement. */
+  boolean isDeclaredByField;
+
   /** The numbers that it leaves to extensions, if any. */
   @Nullable Ranges extensionRanges;
 

@@ -36,15 +36,22 @@ final class Printer {
   private final Linker linker;
   private final OptionPrinter options;
   private final StringBuilder out = new StringBuilder();
+  private final boolean spellsEntries;
   private int level;
 
-  private Printer(Linker linker) {
+  private Printer(Linker linker, boolean spellsEntries) {
+    this.spellsEntries = spellsEntries;
     this.linker = linker;
     this.options = new OptionPrinter(linker);
   }
 
-  static String print(Linker linker) throws InvalidSchemaException {
-    return new Printer(linker).file(linker.node);
+  /**
+   * With {@code spellsEntries}, a map before a nested message is printed as its entry type. Java's
+   * deserializer then counts as the descriptor does. Other maps stay, because protoc refuses that
+   * form.
+   */
+  static String print(Linker linker, boolean spellsEntries) throws InvalidSchemaException {
+    return new Printer(linker, spellsEntries).file(linker.node);
   }
 
   static InvalidSchemaException tooLong() {
@@ -108,12 +115,14 @@ final class Printer {
     void print() throws InvalidSchemaException {
       Map<MessageType, Integer> indexes = new HashMap<>();
       messages.forEach(message -> indexes.put(linker.message(message), indexes.size()));
+      int lastMessage = MessageIndexes.lastMessage(messages.stream().map(linker::message).toList());
       for (FieldDescriptorProto.Builder field : fields) {
         if (Parts.isInOneof(field)) {
           oneofs.computeIfAbsent(field.getOneofIndex(), unused -> new ArrayList<>()).add(field);
         }
         Integer index = indexes.get(linker.field(field).messageType);
         if (index != null
+            && !(spellsEntries && index < lastMessage && linker.field(field).isMap())
             && declaresType(field, messages.get(index))
             && fieldOfTypeIndex.putIfAbsent(index, field) == null) {
           typeIndexOfField.put(field, index);

@@ -5,9 +5,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.util.JsonFormat;
 import dev.almadia.schemas.Comparison;
 import dev.almadia.schemas.FieldType;
+import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
+import dev.almadia.schemas.Reading;
 import dev.almadia.schemas.SchemaLimits;
 import dev.almadia.schemas.Strictness;
 import dev.almadia.v1.SchemaType;
@@ -64,6 +66,35 @@ public final class ProtobufSchema implements ParsedSchema {
   @Override
   public String serialized() {
     return Base64.getEncoder().encodeToString(compiled.descriptor().toByteArray());
+  }
+
+  @Override
+  public long numbering() {
+    return MessageIndexes.numbering(file().topMessages);
+  }
+
+  @Override
+  public ParsedSchema normalized() throws InvalidSchemaException {
+    if (numbering() == 0) {
+      return this;
+    }
+    Map<String, ProtoFile> files = new HashMap<>();
+    file().imports.forEach(one -> files.put(one.name(), one.file()));
+    ParsedSchema print =
+        new ProtobufSchema(
+            FileCompiler.compileDescriptor(serialized(), files, Strictness.EXISTING, false));
+    // A print loses the comments, and the options that no import defines.
+    return print.numbering() != numbering() && print.identity().equals(identity()) ? print : this;
+  }
+
+  @Override
+  public List<Reading> readings(Framed record) throws MismatchException {
+    return MessageIndexes.readings(file(), record);
+  }
+
+  @Override
+  public List<Framed> framings(ByteString payload, List<Integer> message) throws MismatchException {
+    return MessageIndexes.framings(file(), payload, message);
   }
 
   @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
 import java.util.List;
@@ -241,7 +242,9 @@ class ProtobufRecordTest {
   @Test
   void anIndexBehindAMapMayCountItsEntryTypeOrNot() throws Exception {
     for (int index : new int[] {0, 1}) {
-      assertThat(schema.decode(Protos.hex("0801"), List.of(0, index))).isEqualTo("{\"on\":true}");
+      var reading =
+          schema.readings(new Framed(Protos.hex("0801"), List.of(0, index), false)).get(0);
+      assertThat(schema.decode(reading.payload(), reading.message())).isEqualTo("{\"on\":true}");
     }
     assertThatThrownBy(() -> schema.check(ByteString.EMPTY, List.of(0, 3)))
         .hasMessage("the schema has no message with the indexes [0, 3]");

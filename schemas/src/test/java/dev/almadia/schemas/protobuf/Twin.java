@@ -44,7 +44,7 @@ final class Twin {
     ParsedSchema fromText = Protos.parse(text, schemas);
     ParsedSchema fromDescriptor = Protos.parse(Protos.base64(expected), schemas);
     schemas.put(name, fromText);
-    prints.put(name, fromDescriptor.text());
+    prints.put(name, fromDescriptor.normalized().text());
     assertSame(Protos.descriptor(fromText), expected);
     assertThat(fromDescriptor.identity()).as(name).isEqualTo(fromText.identity());
     assertThat(fromText.text()).isEqualTo(text);

@@ -3,6 +3,7 @@ package dev.almadia.broker.schema.core;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.internal.v1.StoredSchema;
+import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.SchemaLimits;
 import dev.almadia.v1.Record;
@@ -30,13 +31,6 @@ import org.jspecify.annotations.Nullable;
 public record Frame(int id, ByteString guid, ByteString rest, @Nullable ByteString whole) {
   private static final int ID_END = 5;
   private static final int GUID_END = 17;
-
-  /**
-   * The bytes that a schema reads.
-   *
-   * @param message Protobuf's message indexes; empty for the first message
-   */
-  record Payload(ByteString bytes, List<Integer> message) {}
 
   /**
    * Null if the record lacks this part, or the part names no schema.
@@ -94,6 +88,17 @@ public record Frame(int id, ByteString guid, ByteString rest, @Nullable ByteStri
     return out.toByteString();
   }
 
+  /** A whole key or value. */
+  static ByteString write(int id, SchemaType type, Framed record) {
+    ByteString prefix = prefix(id, type, record.indexes());
+    if (record.isPadded()) {
+      int last = prefix.size() - 1;
+      byte[] padded = {(byte) (prefix.byteAt(last) | 0x80), 0};
+      prefix = prefix.substring(0, last).concat(ByteString.copyFrom(padded));
+    }
+    return prefix.concat(record.bytes());
+  }
+
   static boolean isFirst(List<Integer> message) {
     return message.isEmpty() || message.equals(List.of(0));
   }
@@ -120,9 +125,9 @@ public record Frame(int id, ByteString guid, ByteString rest, @Nullable ByteStri
     return id > 0 ? "id " + id : "GUID " + Identities.textOf(guid);
   }
 
-  Payload payload(SchemaType type) throws MismatchException {
+  Framed payload(SchemaType type) throws MismatchException {
     if (type != SchemaType.SCHEMA_TYPE_PROTOBUF || (whole != null && rest.isEmpty())) {
-      return new Payload(whole == null ? rest : whole, List.of());
+      return new Framed(whole == null ? rest : whole);
     }
     Numbers numbers = new Numbers(rest);
     int count = numbers.next();
@@ -133,8 +138,12 @@ public record Frame(int id, ByteString guid, ByteString rest, @Nullable ByteStri
     while (message.size() < count) {
       message.add(numbers.next());
     }
-    return new Payload(
-        whole == null ? rest.substring(numbers.at) : whole, isFirst(message) ? List.of() : message);
+    boolean isPadded =
+        count > 1 && rest.byteAt(numbers.at - 1) == 0 && rest.byteAt(numbers.at - 2) < 0;
+    return new Framed(
+        whole == null ? rest.substring(numbers.at) : whole,
+        isFirst(message) ? List.of() : message,
+        isPadded);
   }
 
   /**

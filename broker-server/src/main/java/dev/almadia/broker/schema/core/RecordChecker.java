@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
 import dev.almadia.schemas.MismatchException;
-import dev.almadia.schemas.ParsedSchema;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SchemaCheck;
 import dev.almadia.v1.TopicConfig;
@@ -108,7 +107,7 @@ public final class RecordChecker {
         return null;
       }
       try {
-        checkContent(frame, parsed.get(schema));
+        Readings.check(frame, parsed.get(schema));
         return null;
       } catch (MismatchException e) {
         var source = new Mismatch.Source(subject.name(), versionOf(subject, id), id);
@@ -167,30 +166,6 @@ public final class RecordChecker {
     private Finding finding(String problem, int id, boolean isFinal) {
       var source = new Mismatch.Source(rule.subject(), 0, id);
       return new Finding(new Mismatch(rule.part(), "", problem, source), isFinal);
-    }
-  }
-
-  private static void checkContent(Frame frame, ParsedSchema schema) throws MismatchException {
-    try {
-      Frame.Payload payload = frame.payload(schema.type());
-      schema.check(payload.bytes(), payload.message());
-    } catch (MismatchException e) {
-      if (frame.mayLackIndexes(schema.type()) && isFirstMessage(frame.rest(), schema)) {
-        throw new MismatchException(
-            "",
-            "it lacks Protobuf's message indexes, as records of KafkaJS do, so Confluent's"
-                + " deserializers cannot read it; put a zero byte behind the id");
-      }
-      throw e;
-    }
-  }
-
-  private static boolean isFirstMessage(ByteString bytes, ParsedSchema schema) {
-    try {
-      schema.check(bytes, List.of());
-      return true;
-    } catch (MismatchException e) {
-      return false;
     }
   }
 

@@ -5,11 +5,15 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
+import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
+import dev.almadia.schemas.Reading;
+import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Record;
+import dev.almadia.v1.SchemaType;
 import dev.almadia.v1.TopicConfig;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +37,7 @@ public final class RecordDecoder {
   }
 
   private final Registry registry;
-  private final boolean includesDefaults;
+  private final DecodeRequest request;
   private final OfPart keys;
   private final OfPart values;
 
@@ -44,20 +48,16 @@ public final class RecordDecoder {
 
   /** The settings say whether keys or values are plain, and name their subjects. */
   public RecordDecoder(Registry registry, ParsedSchemas cache, String topic, TopicConfig config) {
-    this(registry, cache, topic, config, false);
+    this(registry, cache, DecodeRequest.newBuilder().setTopic(topic).build(), config);
   }
 
-  /** With {@code includesDefaults}, Protobuf's JSON also has the fields that hold their default. */
+  /** It follows the request's topic and options, and ignores its records. */
   public RecordDecoder(
-      Registry registry,
-      ParsedSchemas cache,
-      String topic,
-      TopicConfig config,
-      boolean includesDefaults) {
+      Registry registry, ParsedSchemas cache, DecodeRequest request, TopicConfig config) {
     this.registry = registry;
-    this.includesDefaults = includesDefaults;
-    this.keys = new OfPart(PartRule.of(topic, config, Part.KEY), cache);
-    this.values = new OfPart(PartRule.of(topic, config, Part.VALUE), cache);
+    this.request = request;
+    this.keys = new OfPart(PartRule.of(request.getTopic(), config, Part.KEY), cache);
+    this.values = new OfPart(PartRule.of(request.getTopic(), config, Part.VALUE), cache);
   }
 
   /** It never fails: a part that cannot be decoded gets an error. */
@@ -138,7 +138,8 @@ public final class RecordDecoder {
               : failed(frame.id(), "the registry has no schema with " + frame.name());
         }
         id = schema.getId();
-        return decoded(id, jsonOf(frame, parsed.get(schema)));
+        ParsedSchema format = parsed.get(schema);
+        return decoded(id, format, Readings.choose(frame, format, request.getMessageName()));
       } catch (MismatchException e) {
         return rule.part() == Part.KEY && id == 0 ? null : failed(e, Mismatch.Source.ofId(id));
       }
@@ -167,7 +168,13 @@ public final class RecordDecoder {
     private DecodedData plain(ByteString data, Map.Entry<Integer, StoredVersion> version) {
       int id = version.getValue().getId();
       try {
-        return decoded(id, jsonOf(parsed.get(registry.existing(id)), data, List.of()));
+        ParsedSchema schema = parsed.get(registry.existing(id));
+        if (schema.type() != SchemaType.SCHEMA_TYPE_PROTOBUF) {
+          return decoded(id, schema, new Reading("", data, List.of()));
+        }
+        // An unknown field is the only sign that another version wrote the record.
+        schema.check(data, List.of());
+        return decoded(id, schema, schema.readings(new Framed(data)).get(0));
       } catch (MismatchException e) {
         return failed(e, new Mismatch.Source(rule.subject(), version.getKey(), id));
       }
@@ -182,26 +189,15 @@ public final class RecordDecoder {
     }
   }
 
-  private String jsonOf(Frame frame, ParsedSchema schema) throws MismatchException {
-    try {
-      Frame.Payload payload = frame.payload(schema.type());
-      return jsonOf(schema, payload.bytes(), payload.message());
-    } catch (MismatchException e) {
-      if (!frame.mayLackIndexes(schema.type())) {
-        throw e;
-      }
-      return jsonOf(schema, frame.rest(), List.of());
-    }
-  }
-
-  private String jsonOf(ParsedSchema schema, ByteString payload, List<Integer> message)
+  private DecodedData decoded(int id, ParsedSchema schema, Reading reading)
       throws MismatchException {
-    return includesDefaults
-        ? schema.decodeWithDefaults(payload, message)
-        : schema.decode(payload, message);
-  }
-
-  private static DecodedData decoded(int id, String json) {
-    return DecodedData.newBuilder().setSchemaId(id).setJson(json).build();
+    return DecodedData.newBuilder()
+        .setSchemaId(id)
+        .setJson(
+            request.getIncludeDefaults()
+                ? schema.decodeWithDefaults(reading.payload(), reading.message())
+                : schema.decode(reading.payload(), reading.message()))
+        .setMessageName(schema.type() == SchemaType.SCHEMA_TYPE_PROTOBUF ? reading.name() : "")
+        .build();
   }
 }

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
 import dev.almadia.v1.EncodeRequest;
@@ -18,7 +19,7 @@ public final class RecordEncoder {
   private final Mismatch.Source source;
   private final ParsedSchema schema;
   private final List<Integer> message;
-  private final ByteString prefix;
+  private final boolean isPlain;
 
   private RecordEncoder(
       PartRule rule, Mismatch.Source source, ParsedSchema schema, List<Integer> message) {
@@ -26,8 +27,7 @@ public final class RecordEncoder {
     this.source = source;
     this.schema = schema;
     this.message = Frame.isFirst(message) ? List.of() : List.copyOf(message);
-    this.prefix =
-        rule.isPlain() ? ByteString.EMPTY : Frame.prefix(source.id(), schema.type(), message);
+    this.isPlain = rule.isPlain();
   }
 
   /** Checks that a request names its schema in one way. */
@@ -108,10 +108,23 @@ public final class RecordEncoder {
   /** Encodes the document at this position of a call. */
   public Decision<ByteString> encode(int record, String json) {
     try {
-      return Decision.accept(prefix.concat(schema.encode(json, message)));
+      ByteString payload = schema.encode(json, message);
+      return Decision.accept(
+          isPlain ? payload : Frame.write(source.id(), schema.type(), framed(payload)));
     } catch (MismatchException e) {
       Mismatch mismatch = Mismatch.of(part, e, source);
       return Decision.refuse(mismatch.error(record, mismatch.text()));
     }
+  }
+
+  /**
+   * A value takes its other form if the usual one is ambiguous. A key never does, because its bytes
+   * decide its partition.
+   */
+  private Framed framed(ByteString payload) throws MismatchException {
+    List<Framed> forms = schema.framings(payload, message);
+    boolean isUsual =
+        forms.size() == 1 || part == Part.KEY || Readings.isClear(forms.get(0), message, schema);
+    return forms.get(isUsual ? 0 : 1);
   }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
@@ -37,8 +38,8 @@ class FrameTest {
     return Frame.of(record(valueHex, headersHex), Part.VALUE);
   }
 
-  private static Frame.Payload payload(String hex, Integer... message) {
-    return new Frame.Payload(ByteString.fromHex(hex), List.of(message));
+  private static Framed payload(String hex, Integer... message) {
+    return new Framed(ByteString.fromHex(hex), List.of(message), false);
   }
 
   @Test

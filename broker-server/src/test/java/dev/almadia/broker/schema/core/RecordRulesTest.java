@@ -15,6 +15,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.topics.TopicSchemas;
 import dev.almadia.broker.schema.core.RecordDecoder.Doubt;
+import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.DeleteSchemaRequest;
@@ -36,6 +37,11 @@ class RecordRulesTest {
   private static final String NOTE = ",{'name':'note','type':'string','default':''}";
   private static final String PROTO =
       "syntax = 'proto3'; message Order { int32 id = 1; } message Line { string item = 1; }";
+
+  private static final String TILL =
+      "syntax = 'proto3'; package till; message Event { map<string, string> labels = 1;"
+          + " message Sale { int32 paid = 1; bool cash = 2; }"
+          + " message Refund { int32 refunded = 1; string why = 3; } map<bool, bool> last = 2; }";
 
   private final ParsedSchemas cache = new ParsedSchemas(ParsedSchemas.CACHE_BYTES);
   private final LiveSubjects liveSubjects = new LiveSubjects();
@@ -179,6 +185,127 @@ class RecordRulesTest {
     assertThat(decode(value("000000000102020a0161"))).isEqualTo("{'item':'a'}");
     assertThat(check(SCHEMA_CHECK_CONTENT, value("000000000102020a0161"))).isEqualTo("stored");
     assertThat(check(SCHEMA_CHECK_CONTENT, value("0000000001000a0161"))).endsWith("id 1)");
+  }
+
+  private DecodedData decodeAs(String name, String hex) {
+    var request = DecodeRequest.newBuilder().setTopic("orders").setMessageName(name).build();
+    return new RecordDecoder(registry, cache, request, config.build())
+        .decode(value(hex))
+        .getValue();
+  }
+
+  private String descriptorOf(int id) {
+    return cache.get(registry, registry.existing(id)).value().serialized();
+  }
+
+  @Test
+  void aMessageBehindAMapIsTheOneThatItsBytesFit() {
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
+
+    for (String refund : List.of("00000000010400021a0161", "00000000010400041a0161")) {
+      assertThat(decodeAs("Event.Sale", refund).getMessageName()).isEqualTo("till.Event.Refund");
+      assertThat(check(SCHEMA_CHECK_CONTENT, value(refund))).isEqualTo("stored");
+    }
+    assertThat(decode(value("00000000010400021001"))).isEqualTo("{'cash':true}");
+    assertThat(decode(value("00000000010400022001"))).contains("matches none");
+    assertThat(check(SCHEMA_CHECK_CONTENT, value("00000000010400022001"))).endsWith("id 1)");
+  }
+
+  @Test
+  void aRecordThatFitsTwoMessagesNeedsAName() {
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
+    String either = "00000000010400020805";
+
+    assertThat(check(SCHEMA_CHECK_CONTENT, value(either))).isEqualTo("stored");
+    assertThat(decode(value(either)))
+        .contains("'till.Event.Sale' or 'till.Event.Refund'", "message_name");
+    assertThat(decodeAs("Event.Sale", either).getJson()).contains("paid");
+    assertThat(decodeAs(".till.Event.Refund", either).getJson()).contains("refunded");
+    assertThat(decodeAs("Event", either).getJson()).isEmpty();
+  }
+
+  @Test
+  void encodeSkipsMapsAndPadsOnlyAnAmbiguousValue() {
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
+    var refund = ofTopic().setSchemaId(1).setMessageName("Event.Refund");
+
+    assertThat(encode(refund, "{'why':'a'}").value())
+        .isEqualTo(ByteString.fromHex("00000000010400021a0161"));
+    assertThat(encode(refund, "{'refunded':5}").value())
+        .isEqualTo(ByteString.fromHex("0000000001040082000805"));
+    assertThat(decode(value("0000000001040082000805"))).isEqualTo("{'refunded':5}");
+    assertThat(encode(refund.setIsKey(true), "{'refunded':5}").value())
+        .isEqualTo(ByteString.fromHex("00000000010400020805"));
+  }
+
+  @Test
+  void encodeRefusesAMessageThatJavaAndNodeNumberDifferently() {
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
+    String descriptor = descriptorOf(1);
+    var other = new RecordRulesTest();
+    other.register("orders-value", SCHEMA_TYPE_PROTOBUF, descriptor);
+
+    assertThat(other.registry.existing(1).getText().toStringUtf8())
+        .contains("message LabelsEntry", "map<bool, bool>");
+    assertThat(other.encode(ofTopic().setMessageName("Event.Sale"), "{}").error().message())
+        .contains("before the maps");
+    assertThat(other.encode(ofTopic(), "{'labels':{'a':'b'}}").isRefused()).isFalse();
+  }
+
+  @Test
+  void javaDoesNotCountAGroup() {
+    register(
+        "orders-value",
+        SCHEMA_TYPE_PROTOBUF,
+        "message A { optional group G = 1 {} message B { optional int32 b = 1; } }");
+
+    assertThat(decode(value("00000000010400000805"))).isEqualTo("{'b':5}");
+  }
+
+  @Test
+  void aPlainRecordIsReadByAVersionThatHasAllItsFields() {
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, PROTO);
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, PROTO.replace("id = 1", "code = 2"));
+    config.setSchemaValue(SCHEMA_CHECK_PLAIN);
+
+    assertThat(decode(value("0807"))).isEqualTo("{'id':7}");
+    assertThat(decodeAs("", "0807").getMessageName()).isEqualTo("Order");
+    assertThat(decodeAs("", "1807").getJson()).isEmpty();
+  }
+
+  @Test
+  void avroBytesHaveALengthOnlyInAPlainTopic() {
+    register("orders-value", SCHEMA_TYPE_AVRO, "'bytes'");
+
+    assertThat(encode(ofTopic(), "'YQ=='").value()).isEqualTo(ByteString.fromHex("000000000161"));
+    assertThat(check(SCHEMA_CHECK_CONTENT, value("000000000161"))).isEqualTo("stored");
+    assertThat(decode(value("000000000161"))).isEqualTo("'YQ=='");
+    assertThat(decode(value("0000000001"))).isEqualTo("''");
+    config.setSchemaValue(SCHEMA_CHECK_PLAIN);
+    assertThat(encode(ofTopic(), "'YQ=='").value()).isEqualTo(ByteString.fromHex("0261"));
+    assertThat(decode(value("0261"))).isEqualTo("'YQ=='");
+  }
+
+  @Test
+  void avroBytesThatBeginWithTheirLengthNeedAName() {
+    register("orders-value", SCHEMA_TYPE_AVRO, "'bytes'");
+
+    assertThat(decode(value("00000000010261"))).contains("'raw' or 'length-prefixed'");
+    assertThat(decodeAs("length-prefixed", "00000000010261").getJson()).contains("YQ==");
+    assertThat(decodeAs("raw", "00000000010261").getJson()).contains("AmE=");
+  }
+
+  @Test
+  void anEncodedDecimalIsNeverAmbiguous() {
+    register(
+        "orders-value",
+        SCHEMA_TYPE_AVRO,
+        "{'type':'bytes','logicalType':'decimal','precision':3,'scale':2}");
+
+    for (String number : List.of("'0.00'", "'6.00'", "'-6.00'", "'1.28'")) {
+      assertThat(decode(Record.newBuilder().setValue(encode(ofTopic(), number).value()).build()))
+          .isEqualTo(number);
+    }
   }
 
   @Test
