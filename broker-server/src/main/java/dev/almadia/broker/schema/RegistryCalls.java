@@ -145,10 +145,13 @@ final class RegistryCalls {
   CompletableFuture<GetSchemaResponse> get(GetSchemaRequest request, CallContext call) {
     Function<Registry, Decision<GetSchemaResponse>> rule =
         registry -> new SchemaQueries(registry, cache).get(request);
-    GetSchemaRequest plain = request.toBuilder().clearSerialized().build();
+    GetSchemaRequest plain = request.toBuilder().clearSerialized().clearResolved().build();
     Registry known = request.hasSubject() ? null : log.known();
     boolean isKnown = known != null && !new SchemaQueries(known, cache).get(plain).isRefused();
-    boolean isSlow = request.getSerialized() || request.getMetadataPropertiesCount() > 0;
+    boolean isSlow =
+        request.getSerialized()
+            || request.getResolved()
+            || request.getMetadataPropertiesCount() > 0;
     return Async.ifAccepted(
             rights.check(
                 call, getGetSchemaMethod(), PERMISSION_TOPIC_DESCRIBE, request.getSubject()),

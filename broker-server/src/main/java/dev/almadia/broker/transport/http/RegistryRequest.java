@@ -111,7 +111,11 @@ record RegistryRequest(Exchange exchange, Rpcs rpcs, Map<String, String> segment
   }
 
   boolean wantsSerialized() {
-    return text("format").equalsIgnoreCase("serialized");
+    return wantsFormat("serialized");
+  }
+
+  boolean wantsFormat(String format) {
+    return text("format").equalsIgnoreCase(format);
   }
 
   /** A negative count is the same as none. */
