@@ -113,6 +113,7 @@ async function followsReferencesAndDeletesAnOddSubject(user) {
   await user.fits('subjects');
   await user.click(ODD);
   await user.click('Delete permanently');
+  await user.sees('may still hold records');
   await user.order(typed, 'Removes version 1');
   await user.page.waitForURL(/#\/schemas$/);
 }

@@ -12,7 +12,7 @@ import { parsePairs } from '../lib/units.js';
 import { prettyText, referenceLine, subjectNeeds, TYPES, wordOf } from '../schemas/subjects.js';
 import { notice } from '../ui/layout.js';
 
-/** @type {{name: string, field: keyof Api.SubjectConfig, prefix: string, words: string[], help: string}[]} */
+/** @type {{name: string, field: keyof Api.SubjectConfig, prefix?: string, words: string[], help: string}[]} */
 export const SUBJECT_SETTINGS = [
   {
     name: 'Compatibility',
@@ -32,10 +32,15 @@ export const SUBJECT_SETTINGS = [
     name: 'Mode',
     field: 'mode',
     prefix: 'SUBJECT_MODE_',
-    words: ['READWRITE', 'READONLY', 'IMPORT'],
+    words: ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'],
     help: 'In IMPORT, new schemas bring their own ids and are not checked. Only an administrator sets it.',
   },
+  { name: 'Normalize', field: 'normalize', words: ['false', 'true'], help: "Finds schemas as with Confluent's normalize." },
+  { name: 'Validate fields', field: 'validateFields', words: ['false', 'true'], help: 'Refuses field names that the metadata reserves.' },
+  { name: 'Validate new schemas', field: 'validateNewSchemas', words: ['true', 'false'], help: 'If false, takes what an import takes.' },
 ];
+
+const optionOf = (name = '') => name.toLowerCase().replaceAll(' ', '-');
 
 /**
  * @param {Tone} tone
@@ -141,25 +146,22 @@ export const configureSubject = (subject, own = {}) => ({
   plan(values) {
     const changed = SUBJECT_SETTINGS.filter(({ name, field }) => values[name] !== wordOf(own[field]));
     if (changed.length === 0) return { effect: 'Nothing changes yet.' };
-    const reset = changed.filter(({ name }) => !values[name]).map(({ name }) => name.toLowerCase());
-    const clearCompatibility = reset.some((name) => name !== 'mode');
-    // The API clears level and policy together, so the one that stays is set again.
-    const sent = SUBJECT_SETTINGS.filter(
-      (each) => values[each.name] && (changed.includes(each) || (clearCompatibility && each.field !== 'mode')),
-    );
-    const config = { subject, ...Object.fromEntries(sent.map(({ name, field, prefix }) => [field, prefix + values[name]])) };
+    const cleared = changed.filter(({ name }) => !values[name]);
+    const reset = cleared.map(({ name }) => optionOf(name));
+    const sent = changed
+      .filter(({ name }) => values[name])
+      .map(({ name, field, prefix }) => [field, prefix ? prefix + values[name] : values[name] === 'true']);
+    const request = { config: { subject, ...Object.fromEntries(sent) }, clearMask: cleared.map(({ field }) => field).join() };
     const force = values.Mode === 'IMPORT' && wordOf(own.mode) !== 'IMPORT';
-    const options = Object.fromEntries(changed.map(({ name }) => [name.toLowerCase(), values[name]]));
+    const options = Object.fromEntries(changed.map(({ name }) => [optionOf(name), values[name]]));
     return {
       effect: changed
-        .map(({ name }) => (values[name] ? `Sets the ${name.toLowerCase()} to ${values[name]}.` : `Resets the ${name.toLowerCase()}.`))
+        .map(({ name, prefix }) => [`the ${prefix ? '' : 'setting '}${optionOf(name)}`, values[name]])
+        .map(([what, value]) => (value ? `Sets ${what} to ${value}.` : `Resets ${what}.`))
         .join(' '),
       detail: force && notice('warn', 'Producers cannot register new schemas in the mode IMPORT.'),
       command: almadiaLine('schemas alter', subject ? [subject] : [], { global: !subject, ...options, reset, force }),
-      run: () =>
-        call('SchemaService/UpdateSubjectConfig', { config, clearCompatibility, clearMode: reset.includes('mode'), force }).then(
-          () => 'Changed the settings.',
-        ),
+      run: () => call('SchemaService/UpdateSubjectConfig', { ...request, force }).then(() => 'Changed the settings.'),
     };
   },
 });
@@ -180,10 +182,11 @@ export function deleteSchema(request, count) {
     dangerous: true,
     // As it is shown, because nobody can type an invisible character.
     confirmation: name,
-    plan: () => ({
+    plan: async () => ({
       effect: permanent
         ? `Removes ${what} for good. Records with an id that no other version has become unreadable.`
         : `Soft-deletes ${what}. Old records stay readable, but checked topics refuse new ones.`,
+      detail: permanent && findings('warn', (await call('SchemaService/PreviewSchemaDelete', { request })).response?.warnings),
       command: almadiaLine('schemas delete', [subject], { version, permanent }),
       async run() {
         const { versions = [] } = await call('SchemaService/DeleteSchema', request);

@@ -61,8 +61,9 @@ const COLUMNS = [
  */
 function useSettings(subject) {
   const { data } = useCall('SchemaService/GetSubjectConfig', { subject });
-  const words = SUBJECT_SETTINGS.map(
-    ({ name, field }) => `${name} ${wordOf(data?.effective?.[field])}${subject && data?.config?.[field] ? ' (its own)' : ''}`,
+  const shown = SUBJECT_SETTINGS.filter(({ field, prefix, words }) => prefix || wordOf(data?.effective?.[field]) === words[1]);
+  const words = shown.map(
+    ({ name, field }) => `${name} ${wordOf(data?.effective?.[field])}${subject && data?.config?.[field] === data?.effective?.[field] ? ' (its own)' : ''}`,
   );
   return {
     about: data && words.join(' · '),

@@ -10,6 +10,7 @@ import static dev.almadia.v1.SchemaServiceGrpc.getGetSchemaMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getGetSubjectConfigMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getListSchemasMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getLookupSchemaMethod;
+import static dev.almadia.v1.SchemaServiceGrpc.getPreviewSchemaDeleteMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getRegisterSchemaMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getUpdateSubjectConfigMethod;
 
@@ -26,6 +27,7 @@ import dev.almadia.broker.schema.core.Compatibilities;
 import dev.almadia.broker.schema.core.Deletes;
 import dev.almadia.broker.schema.core.Imports;
 import dev.almadia.broker.schema.core.ParsedSchemas;
+import dev.almadia.broker.schema.core.PartRule;
 import dev.almadia.broker.schema.core.Registrations;
 import dev.almadia.broker.schema.core.Registry;
 import dev.almadia.broker.schema.core.SchemaListing;
@@ -48,6 +50,8 @@ import dev.almadia.v1.ListSchemasRequest;
 import dev.almadia.v1.ListSchemasResponse;
 import dev.almadia.v1.LookupSchemaRequest;
 import dev.almadia.v1.LookupSchemaResponse;
+import dev.almadia.v1.PreviewSchemaDeleteRequest;
+import dev.almadia.v1.PreviewSchemaDeleteResponse;
 import dev.almadia.v1.RegisterSchemaRequest;
 import dev.almadia.v1.RegisterSchemaResponse;
 import dev.almadia.v1.SubjectMode;
@@ -192,7 +196,27 @@ final class RegistryCalls {
                 call,
                 getDeleteSchemaMethod(),
                 lineOf(request),
-                change(request, call, registry -> new Deletes(registry, request).delete())));
+                change(request, call, deleteRule(request, call))));
+  }
+
+  /** This is no flag of DeleteSchema, because version 0.4.0 would ignore a flag, and delete. */
+  CompletableFuture<PreviewSchemaDeleteResponse> previewDelete(
+      PreviewSchemaDeleteRequest preview, CallContext call) {
+    DeleteSchemaRequest request = preview.getRequest();
+    Decision<Ok> allowed =
+        rights.check(
+            call, getPreviewSchemaDeleteMethod(), PERMISSION_TOPIC_DESCRIBE, request.getSubject());
+    return read(allowed, request, call, dryRun(deleteRule(request, call)))
+        .thenApply(answer -> PreviewSchemaDeleteResponse.newBuilder().setResponse(answer).build());
+  }
+
+  private Function<Registry, Decision<Change<DeleteSchemaResponse>>> deleteRule(
+      DeleteSchemaRequest request, CallContext call) {
+    return registry ->
+        new Deletes(registry, request)
+            .delete(
+                PartRule.allOf(broker.image()),
+                topic -> broker.access().allows(call.caller(), PERMISSION_TOPIC_DESCRIBE, topic));
   }
 
   CompletableFuture<GetSubjectConfigResponse> config(
@@ -216,6 +240,10 @@ final class RegistryCalls {
   CompletableFuture<UpdateSubjectConfigResponse> updateConfig(
       UpdateSubjectConfigRequest request, CallContext call) {
     String subject = request.getConfig().getSubject();
+    Decision<Ok> enabled =
+        request.getConfig().getMode() == SubjectMode.SUBJECT_MODE_READONLY_OVERRIDE
+            ? Features.check(Feature.READONLY_OVERRIDE, broker.image())
+            : Decision.ok();
     return Async.ifAccepted(
         subject.isEmpty() || request.getConfig().getMode() == SubjectMode.SUBJECT_MODE_IMPORT
             ? rights.checkAdmin(call, getUpdateSubjectConfigMethod())
@@ -225,7 +253,10 @@ final class RegistryCalls {
                 call,
                 getUpdateSubjectConfigMethod(),
                 lineOf(request),
-                change(request, call, registry -> SubjectConfigs.update(registry, request))));
+                change(
+                    request,
+                    call,
+                    registry -> enabled.then(same -> SubjectConfigs.update(registry, request)))));
   }
 
   /** The gate checks and audits this call. */

@@ -46,6 +46,8 @@ public final class SchemaServices implements AutoCloseable {
         .addMethod(SchemaServiceGrpc.getGetSchemaMethod(), Answers.unary(calls::get))
         .addMethod(SchemaServiceGrpc.getListSchemasMethod(), Answers.unary(calls::list))
         .addMethod(SchemaServiceGrpc.getDeleteSchemaMethod(), Answers.unary(calls::delete))
+        .addMethod(
+            SchemaServiceGrpc.getPreviewSchemaDeleteMethod(), Answers.unary(calls::previewDelete))
         .addMethod(SchemaServiceGrpc.getGetSubjectConfigMethod(), Answers.unary(calls::config))
         .addMethod(
             SchemaServiceGrpc.getUpdateSubjectConfigMethod(), Answers.unary(calls::updateConfig))

@@ -7,10 +7,8 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Table;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.SchemaClient;
-import dev.almadia.v1.Compatibility;
-import dev.almadia.v1.CompatibilityPolicy;
+import dev.almadia.codec.text.SubjectSetting;
 import dev.almadia.v1.SubjectConfig;
-import dev.almadia.v1.SubjectMode;
 import dev.almadia.v1.UpdateSubjectConfigRequest;
 import dev.almadia.v1.UpdateSubjectConfigResponse;
 import java.util.ArrayList;
@@ -35,13 +33,6 @@ import picocli.CommandLine.Parameters;
       ""
     })
 final class AlterCommand extends RegistryCommand {
-  /** The names of the settings. */
-  enum Setting {
-    compatibility,
-    policy,
-    mode
-  }
-
   @Mixin private DryRunOption dry;
 
   @Parameters(
@@ -73,15 +64,40 @@ final class AlterCommand extends RegistryCommand {
       names = "--mode",
       paramLabel = "MODE",
       completionCandidates = Words.Modes.class,
-      description = "READWRITE, READONLY, or IMPORT, in which registrations bring their own ids")
+      description =
+          "READWRITE; READONLY; IMPORT, in which registrations bring their own ids; or READONLY_OVERRIDE, which with --global also overrides the modes of subjects")
   private @Nullable String mode;
+
+  @Option(
+      names = "--normalize",
+      paramLabel = "true|false",
+      description = "Find schemas as with Confluent's normalize")
+  private @Nullable String normalize;
+
+  @Option(
+      names = "--validate-fields",
+      paramLabel = "true|false",
+      description = "Refuse the field names that the metadata lists in confluent:reserved")
+  private @Nullable String validateFields;
+
+  @Option(
+      names = "--validate-new-schemas",
+      paramLabel = "true|false",
+      description = "With false, accept as a new version what an import accepts")
+  private @Nullable String validateNewSchemas;
+
+  @Option(
+      names = "--validate-rules",
+      paramLabel = "true|false",
+      description = "Confluent's validateRules. The form of rules is always checked")
+  private @Nullable String validateRules;
 
   @Option(
       names = "--reset",
       split = ",",
       paramLabel = "SETTING",
       description = "Return to the global value or the default: ${COMPLETION-CANDIDATES}")
-  private List<Setting> resets = new ArrayList<>();
+  private List<SubjectSetting> resets = new ArrayList<>();
 
   @Option(names = "--force", description = "Allow the mode IMPORT although there are versions")
   private boolean force;
@@ -94,7 +110,7 @@ final class AlterCommand extends RegistryCommand {
       SubjectConfig own = schemas.config(subject).getConfig();
       UpdateSubjectConfigRequest request = request(own, wanted);
       if (dry.dryRun) {
-        output().one(request, plan(own, request));
+        output().one(request, plan(own, wanted));
         console.say("dry run: nothing was changed");
       } else {
         UpdateSubjectConfigResponse answer = schemas.updateConfig(request);
@@ -114,34 +130,34 @@ final class AlterCommand extends RegistryCommand {
     if (isGlobal != subject.isEmpty()) {
       throw CliException.usage("give either a SUBJECT or --global");
     }
-    if (level == null && policy == null && mode == null && resets.isEmpty()) {
-      throw CliException.usage(
-          "nothing to change; give --compatibility, --policy, --mode or --reset");
+    SubjectConfig.Builder config = SubjectConfig.newBuilder();
+    set(config, SubjectSetting.COMPATIBILITY, level);
+    set(config, SubjectSetting.POLICY, policy);
+    set(config, SubjectSetting.MODE, mode);
+    set(config, SubjectSetting.NORMALIZE, normalize);
+    set(config, SubjectSetting.VALIDATE_FIELDS, validateFields);
+    set(config, SubjectSetting.VALIDATE_NEW_SCHEMAS, validateNewSchemas);
+    set(config, SubjectSetting.VALIDATE_RULES, validateRules);
+    if (config.getAllFields().isEmpty() && resets.isEmpty()) {
+      throw CliException.usage("nothing to change; give a setting such as --mode, or --reset");
     }
-    SubjectConfig.Builder config = SubjectConfig.newBuilder().setSubject(subject);
-    if (level != null) {
-      config.setCompatibility(value(Setting.compatibility, Compatibility.values(), level));
-    }
-    if (policy != null) {
-      config.setCompatibilityPolicy(value(Setting.policy, CompatibilityPolicy.values(), policy));
-    }
-    if (mode != null) {
-      config.setMode(value(Setting.mode, SubjectMode.values(), mode));
-    }
-    return config.build();
+    return config.setSubject(subject).build();
   }
 
-  private <E extends Enum<E>> E value(Setting setting, E[] values, String typed) {
-    if (resets.contains(setting)) {
+  private void set(SubjectConfig.Builder config, SubjectSetting setting, @Nullable String typed) {
+    if (typed != null && resets.contains(setting)) {
       throw CliException.usage("--" + setting + " and --reset " + setting + " exclude each other");
     }
-    return Words.parse(values, "--" + setting, typed);
+    if (typed != null && !setting.maybeSet(config, typed)) {
+      throw CliException.usage(
+          "--" + setting + ": '" + typed + "' is not one of " + setting.words());
+    }
   }
 
-  /** The API removes level and policy together, so the one that stays is set again. */
+  /** Version 0.4.0 removes level and policy together, so the one that stays is set again. */
   private UpdateSubjectConfigRequest request(SubjectConfig own, SubjectConfig wanted) {
-    boolean resetsLevel = resets.contains(Setting.compatibility);
-    boolean resetsPolicy = resets.contains(Setting.policy);
+    boolean resetsLevel = resets.contains(SubjectSetting.COMPATIBILITY);
+    boolean resetsPolicy = resets.contains(SubjectSetting.POLICY);
     SubjectConfig.Builder config = SubjectConfig.newBuilder();
     if (resetsLevel && !resetsPolicy) {
       config.setCompatibilityPolicyValue(own.getCompatibilityPolicyValue());
@@ -149,31 +165,22 @@ final class AlterCommand extends RegistryCommand {
     if (resetsPolicy && !resetsLevel) {
       config.setCompatibilityValue(own.getCompatibilityValue());
     }
-    return UpdateSubjectConfigRequest.newBuilder()
+    UpdateSubjectConfigRequest.Builder request = UpdateSubjectConfigRequest.newBuilder();
+    resets.forEach(setting -> request.getClearMaskBuilder().addPaths(setting.field().getName()));
+    return request
         .setConfig(config.mergeFrom(wanted))
         .setClearCompatibility(resetsLevel || resetsPolicy)
-        .setClearMode(resets.contains(Setting.mode))
+        .setClearMode(resets.contains(SubjectSetting.MODE))
         .setForce(force)
         .build();
   }
 
-  private static Table plan(SubjectConfig own, UpdateSubjectConfigRequest request) {
-    SubjectConfig.Builder next = own.toBuilder();
-    if (request.getClearCompatibility()) {
-      next.clearCompatibility().clearCompatibilityPolicy();
+  private Table plan(SubjectConfig own, SubjectConfig wanted) {
+    Table table = new Table("SETTING", "NOW", "AFTERWARDS");
+    for (SubjectSetting setting : SubjectSetting.values()) {
+      boolean changes = setting.isIn(wanted) || resets.contains(setting);
+      table.row(setting.toString(), setting.wordIn(own), setting.wordIn(changes ? wanted : own));
     }
-    if (request.getClearMode()) {
-      next.clearMode();
-    }
-    next.mergeFrom(request.getConfig());
-    return new Table("SETTING", "NOW", "AFTERWARDS")
-        .row(Setting.compatibility, cell(own.getCompatibility()), cell(next.getCompatibility()))
-        .row(
-            Setting.policy, cell(own.getCompatibilityPolicy()), cell(next.getCompatibilityPolicy()))
-        .row(Setting.mode, cell(own.getMode()), cell(next.getMode()));
-  }
-
-  private static String cell(Enum<?> value) {
-    return Words.of(value).replace("UNSPECIFIED", "-");
+    return table;
   }
 }

@@ -14,7 +14,7 @@ import dev.almadia.v1.DeleteSchemaRequest;
 import dev.almadia.v1.DeleteSchemaResponse;
 import dev.almadia.v1.ListSchemasRequest;
 import dev.almadia.v1.SchemaVersion;
-import dev.almadia.v1.SubjectMode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -70,13 +70,19 @@ final class DeleteCommand extends RegistryCommand {
       throw CliException.usage(needsYes());
     }
     try (AlmadiaClient client = connect()) {
+      SchemaHints hints = new SchemaHints(client, console);
+      List<String> said = new ArrayList<>();
       if (!yes || dry.dryRun) {
         List<SchemaVersion> affected = affected(client.schemas());
         List<Integer> numbers = affected.stream().map(SchemaVersion::getVersion).toList();
+        said.addAll(hints.warnOfDelete(request.build()));
         if (dry.dryRun) {
           output()
               .one(
-                  DeleteSchemaResponse.newBuilder().addAllVersions(numbers).build(),
+                  DeleteSchemaResponse.newBuilder()
+                      .addAllVersions(numbers)
+                      .addAllWarnings(said)
+                      .build(),
                   SchemaView.versions(affected));
           console.say("dry run: would delete " + what(numbers) + "; nothing was deleted");
           return ExitCode.OK;
@@ -96,6 +102,7 @@ final class DeleteCommand extends RegistryCommand {
       }
       DeleteSchemaResponse answer = client.schemas().delete(request.build());
       output().tree(Json.of(answer), () -> "");
+      answer.getWarningsList().stream().filter(line -> !said.contains(line)).forEach(hints::warn);
       console.say("deleted " + what(answer.getVersionsList()));
       return ExitCode.OK;
     }
@@ -116,7 +123,8 @@ final class DeleteCommand extends RegistryCommand {
   }
 
   /**
-   * The versions that the broker would delete. The API has no dry run, so this repeats its checks.
+   * The versions that the broker would delete. Version 0.4.0 has no preview, so this repeats its
+   * checks.
    */
   private List<SchemaVersion> affected(SchemaClient schemas) {
     List<SchemaVersion> all =
@@ -139,8 +147,9 @@ final class DeleteCommand extends RegistryCommand {
     if (permanent && !affected.stream().allMatch(SchemaVersion::getDeleted)) {
       throw refused("needs a soft delete first; leave out --permanent");
     }
-    if (schemas.config(subject).getEffective().getMode() == SubjectMode.SUBJECT_MODE_READONLY) {
-      throw refused("is in mode READONLY; 'almadia schemas alter' changes that");
+    String mode = Words.of(schemas.config(subject).getEffective().getMode());
+    if (mode.startsWith("READONLY")) {
+      throw refused("is in mode " + mode + "; 'almadia schemas alter' changes that");
     }
     checkReferrers(schemas, affected);
     return affected;

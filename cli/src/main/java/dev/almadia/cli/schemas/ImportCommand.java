@@ -10,6 +10,7 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.SchemaClient;
+import dev.almadia.codec.text.SubjectSetting;
 import dev.almadia.v1.ImportSchemasRequest;
 import dev.almadia.v1.ImportSchemasResponse;
 import dev.almadia.v1.SchemaVersion;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Option;
     name = "import",
     description = {
       "Copy a registry that has Confluent's API, with its ids.",
-      "It copies versions, soft-deleted versions, GUIDs, metadata, rules and compatibility settings, but no modes. New schemas get ids above the source's. If anything cannot be copied, it lists that, writes nothing, and exits with 4.",
+      "It copies versions, soft-deleted versions, GUIDs, metadata, rules and settings, but no modes. New schemas get ids above the source's. If anything cannot be copied, it lists that, writes nothing, and exits with 4.",
       "Repeat it to copy what was registered since."
     },
     footer = {
@@ -110,12 +111,17 @@ final class ImportCommand extends ClientCommand {
       try (Progress progress = progress("read", -1, source::versionsRead)) {
         content = source.read(progress::update);
       }
+      SubjectConfig here = schemas.config("").getEffective();
+      List<SubjectConfig> configs =
+          content.configs().stream().map(config -> fitted(config, here, findings)).toList();
+      content =
+          new SourceRegistry.Content(
+              content.versions(), configs, content.maxId(), content.leftOut());
       ImportPlan plan = new ImportPlan(content, reusesDeletedIds, findings);
       ImportRun run = new ImportRun(schemas, plan, findings);
       try (Progress progress = progress("check", plan.versions().size(), run::checked)) {
         run.check(dry.dryRun, progress::update);
       }
-      warnOfGlobalChange(schemas, content.configs(), findings);
       findings.warnings().forEach(line -> console.say("almadia: warning: " + line));
       if (!findings.conflicts().isEmpty()) {
         throw refuse(findings.conflicts());
@@ -137,20 +143,21 @@ final class ImportCommand extends ClientCommand {
         new Progress.Work(task, total > 0 ? total : -1, "versions", done, () -> ""));
   }
 
-  /** The global level also applies to the subjects that are here already. */
-  private static void warnOfGlobalChange(
-      SchemaClient schemas, List<SubjectConfig> configs, ImportFindings findings) {
-    SubjectConfig here = schemas.config("").getEffective();
-    for (SubjectConfig config : configs) {
-      if (config.getSubject().isEmpty()
-          && config.getCompatibilityValue() != 0
-          && config.getCompatibility() != here.getCompatibility()) {
-        findings.warn(
-            ("the import changes the global compatibility from "
-                    + Words.of(here.getCompatibility()))
-                + (" to " + Words.of(config.getCompatibility())));
+  /** Leaves out what an older broker lacks. A global change also concerns the subjects here. */
+  private static SubjectConfig fitted(
+      SubjectConfig config, SubjectConfig here, ImportFindings findings) {
+    SubjectConfig.Builder kept = config.toBuilder();
+    for (SubjectSetting setting : SubjectSetting.OF_CONFIG) {
+      String from = setting.wordIn(here);
+      String to = setting.wordIn(config);
+      if (setting.isIn(config) && !setting.isIn(here)) {
+        kept.clearField(setting.field());
+        findings.warn(setting + " is not copied; upgrade the brokers, and repeat the import");
+      } else if (setting.isIn(config) && config.getSubject().isEmpty() && !from.equals(to)) {
+        findings.warn("the import changes the global " + setting + " from " + from + " to " + to);
       }
     }
+    return kept.build();
   }
 
   private CliException refuse(List<String> conflicts) {

@@ -5,6 +5,7 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.codec.text.ShellWords;
+import dev.almadia.codec.text.SubjectSetting;
 import dev.almadia.v1.Schema;
 import dev.almadia.v1.SchemaVersion;
 import dev.almadia.v1.SubjectConfig;
@@ -42,16 +43,14 @@ final class SchemaView {
     boolean isGlobal = effective.getSubject().isEmpty();
     String set = isGlobal ? "global" : "subject";
     String unset = isGlobal ? "default" : "global";
-    return new Table("SETTING", "VALUE", "SOURCE")
-        .row(
-            "compatibility",
-            Words.of(effective.getCompatibility()),
-            own.getCompatibilityValue() == 0 ? unset : set)
-        .row(
-            "policy",
-            Words.of(effective.getCompatibilityPolicy()),
-            own.getCompatibilityPolicyValue() == 0 ? unset : set)
-        .row("mode", Words.of(effective.getMode()), own.getModeValue() == 0 ? unset : set);
+    Table table = new Table("SETTING", "VALUE", "SOURCE");
+    for (SubjectSetting setting : SubjectSetting.values()) {
+      String word = setting.wordIn(effective);
+      if (setting.isIn(effective)) {
+        table.row(setting.toString(), word, word.equals(setting.wordIn(own)) ? set : unset);
+      }
+    }
+    return table;
   }
 
   /** The text as a file has it. A terminal gets no control characters, because others wrote it. */

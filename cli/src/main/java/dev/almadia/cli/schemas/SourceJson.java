@@ -5,8 +5,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import dev.almadia.v1.Compatibility;
-import dev.almadia.v1.CompatibilityPolicy;
+import dev.almadia.codec.text.SubjectSetting;
 import dev.almadia.v1.Schema;
 import dev.almadia.v1.SchemaReference;
 import dev.almadia.v1.SchemaType;
@@ -14,7 +13,7 @@ import dev.almadia.v1.SchemaVersion;
 import dev.almadia.v1.SubjectConfig;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,10 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class SourceJson {
   /** A name may carry the default context. */
   private static final String DEFAULT_CONTEXT = ":.:";
-
-  /** These settings only concern how a registration is checked, and Almadia has its own checks. */
-  private static final Set<String> HARMLESS =
-      Set.of("normalize", "validateFields", "validateRules", "validateNewSchemas");
 
   private SourceJson() {}
 
@@ -89,20 +84,18 @@ final class SourceJson {
         .forEach(
             (name, value) -> {
               String word = value instanceof JsonPrimitive plain ? plain.getAsString() : "";
-              if (value.toString().matches("null|false|\"\"|\\{}|\\[]")
-                  || HARMLESS.contains(name)) {
+              if (value.toString().matches("null|\"\"|\\{}|\\[]")) {
                 return;
               }
-              switch (name) {
-                case "compatibilityLevel", "compatibility" ->
-                    Words.find(Compatibility.values(), word)
-                        .ifPresentOrElse(
-                            config::setCompatibility, () -> unknown.add(name + "=" + word));
-                case "compatibilityPolicy" ->
-                    Words.find(CompatibilityPolicy.values(), word)
-                        .ifPresentOrElse(
-                            config::setCompatibilityPolicy, () -> unknown.add(name + "=" + word));
-                default -> unknown.add(name);
+              String field = name.equals("compatibilityLevel") ? "compatibility" : name;
+              Optional<SubjectSetting> setting =
+                  SubjectSetting.OF_CONFIG.stream()
+                      .filter(one -> one.field().getJsonName().equals(field))
+                      .findAny();
+              if (setting.isPresent() && !setting.get().maybeSet(config, word)) {
+                unknown.add(name + "=" + word);
+              } else if (setting.isEmpty() && !value.toString().equals("false")) {
+                unknown.add(name);
               }
             });
     return new Settings(config.build(), unknown);

@@ -287,6 +287,17 @@ class ImportCommandTest {
   }
 
   @Test
+  void copiesSwitchesThatAreOnOrOff() {
+    source.add("switches", 1, 91, record("Switches"), "");
+    source.configs.put("switches", "{'validateNewSchemas':false,'validateFields':true}");
+    importIt("").succeeds();
+
+    var config = CLUSTER.client().schemas().config("switches").getEffective();
+    assertThat(config.getValidateFields()).isTrue();
+    assertThat(config.getValidateNewSchemas()).isFalse();
+  }
+
+  @Test
   void followsRedirectsOnlyWithinTheOrigin() throws IOException {
     try (MockRegistry other = new MockRegistry()) {
       for (String target : List.of(other.url() + "/subjects", "/subjects")) {

@@ -162,6 +162,34 @@ class SchemasCommandTest {
   }
 
   @Test
+  void aSwitchIsSetAndResetAlone() {
+    run("schemas alter switch --normalize true --validate-new-schemas false").succeeds();
+    assertThat(
+            run("schemas alter switch --reset compatibility,validate-new-schemas").succeeds().out())
+        .containsPattern("normalize +true +subject")
+        .containsPattern("validate-new-schemas +true +global");
+    run("schemas alter switch --normalize maybe").refuses(ExitCode.USAGE, "one of true, false");
+  }
+
+  @Test
+  void aPermanentDeleteNamesTheTopicBeforeItAsks() {
+    run("topics create held --partitions 1 --replication-factor 1").succeeds();
+    register("held-value", order("{'name':'held','type':'int'}"));
+    run("schemas delete held-value --yes").succeeds();
+    Cli person = new Cli();
+    person.inIsTerminal = true;
+    person.input = "held-value\n";
+    assertThat(
+            person
+                .plain(
+                    "schemas", "delete", "held-value", "--permanent", "--server", CLUSTER.servers())
+                .succeeds()
+                .err())
+        .containsSubsequence("topic 'held' may still hold", "This deletes")
+        .containsOnlyOnce("warning");
+  }
+
+  @Test
   void aDeleteNeedsConfirmationAndIsSoftFirst() {
     int id = register("gone", "{\"type\":\"record\",\"name\":\"Gone\",\"fields\":[]}");
     CLUSTER
@@ -190,7 +218,7 @@ class SchemasCommandTest {
     assertThat(run("schemas get --id " + id).succeeds().out()).contains("Gone");
     assertThat(run("schemas list --deleted --id " + id).out()).containsPattern("gone .* deleted");
     assertThat(run("schemas delete gone --permanent --yes -o jsonl").succeeds().out())
-        .isEqualTo("{\"versions\":[1]}\n");
+        .matches("\\{\"versions\":\\[1],\"warnings\":\\[\"a topic may still hold [^\"]*\"]}\n");
     run("schemas get --id " + id).refuses(ExitCode.NOT_FOUND, "reason=SCHEMA_NOT_FOUND");
   }
 

@@ -20,6 +20,7 @@ import dev.almadia.v1.ImportSchemasResponse;
 import dev.almadia.v1.ListSchemasRequest;
 import dev.almadia.v1.ListSchemasResponse;
 import dev.almadia.v1.LookupSchemaRequest;
+import dev.almadia.v1.PreviewSchemaDeleteRequest;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RegisterSchemaRequest;
 import dev.almadia.v1.RegisterSchemaResponse;
@@ -192,6 +193,12 @@ public final class SchemaClient {
   public DeleteSchemaResponse delete(DeleteSchemaRequest request) {
     return SERVICE.call(
         () -> calls.write(SchemaServiceGrpc.getDeleteSchemaMethod(), request, timeout));
+  }
+
+  /** Returns what {@link #delete} would, and deletes nothing. Needs brokers of 0.5.0 or later. */
+  public DeleteSchemaResponse previewDelete(DeleteSchemaRequest request) {
+    var preview = PreviewSchemaDeleteRequest.newBuilder().setRequest(request).build();
+    return read(SchemaServiceGrpc.getPreviewSchemaDeleteMethod(), preview).getResponse();
   }
 
   /** Returns the settings of a subject, or the global ones if the name is empty. */

@@ -8,8 +8,8 @@ import java.util.Map;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 
 /**
- * Maps Confluent's two configs of schema validation to a topic's settings. Only the settings count:
- * a label of that name may be from a version in which it had no effect.
+ * Maps Confluent's configs of schema validation to a topic's settings. Only the settings count: a
+ * label of that name may be from a version in which it had no effect.
  *
  * <p>The checks id and content read as true. The check plain reads as false, because it refuses the
  * records that Confluent's validation demands. A config that is written back changes neither.
@@ -24,6 +24,7 @@ final class SchemaValidation {
   static void show(TopicConfig settings, Map<String, String> overrides) {
     show(TopicConfigKeys.KEY_VALIDATION, settings.getSchemaKey(), overrides);
     show(TopicConfigKeys.VALUE_VALIDATION, settings.getSchemaValue(), overrides);
+    overrides.keySet().removeIf(name -> isOtherStrategy(name, settings, overrides));
   }
 
   private static void show(String name, SchemaCheck check, Map<String, String> overrides) {
@@ -36,6 +37,16 @@ final class SchemaValidation {
 
   /** Throws INVALID_CONFIG for a check that the cluster cannot have yet. */
   static void set(TopicConfig.Builder settings, Map<String, String> overrides, boolean isEnabled) {
+    for (String name : overrides.keySet()) {
+      if (isOtherStrategy(name, settings.build(), overrides)) {
+        throw new InvalidConfigurationException(
+            name
+                + " can only be "
+                + TopicConfigKeys.BY_TOPIC
+                + ", on a topic that names no other subject. For subjects by record, run 'almadia"
+                + " topics alter' with schema.value.subject or schema.key.subject, such as com.shop.*");
+      }
+    }
     settings.setSchemaKey(
         after(TopicConfigKeys.KEY_VALIDATION, settings.getSchemaKey(), overrides, isEnabled));
     settings.setSchemaValue(
@@ -53,6 +64,15 @@ final class SchemaValidation {
           name + " needs feature level 3; run 'almadia cluster upgrade finish'");
     }
     return isWanted ? SchemaCheck.SCHEMA_CHECK_ID : SchemaCheck.SCHEMA_CHECK_UNSPECIFIED;
+  }
+
+  /** Whether a config is a strategy that the checks do not follow. */
+  private static boolean isOtherStrategy(
+      String name, TopicConfig settings, Map<String, String> overrides) {
+    boolean isKey = name.equals(TopicConfigKeys.KEY_STRATEGY);
+    String subject = isKey ? settings.getSchemaKeySubject() : settings.getSchemaValueSubject();
+    return (isKey || name.equals(TopicConfigKeys.VALUE_STRATEGY))
+        && !(subject.isEmpty() && TopicConfigKeys.BY_TOPIC.equals(overrides.get(name)));
   }
 
   private static boolean demandsId(SchemaCheck check) {

@@ -40,6 +40,9 @@ final class TopicConfigKeys {
   static final String LOCAL_MS = "local.retention.ms";
   static final String KEY_VALIDATION = "confluent.key.schema.validation";
   static final String VALUE_VALIDATION = "confluent.value.schema.validation";
+  static final String KEY_STRATEGY = "confluent.key.subject.name.strategy";
+  static final String VALUE_STRATEGY = "confluent.value.subject.name.strategy";
+  static final String BY_TOPIC = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
 
   private static final String NO_EFFECT = "Stored and shown, without effect.";
   private static final ConfigDef KEYS = new ConfigDef();
@@ -182,6 +185,10 @@ final class TopicConfigKeys {
         KEY_VALIDATION, BOOLEAN, false, null, ConfigDef.Importance.LOW, "Sets schema.key=id.");
     KEYS.defineInternal(
         VALUE_VALIDATION, BOOLEAN, false, null, ConfigDef.Importance.LOW, "Sets schema.value=id.");
+    for (String name : List.of(KEY_STRATEGY, VALUE_STRATEGY)) {
+      KEYS.defineInternal(
+          name, STRING, BY_TOPIC, null, ConfigDef.Importance.LOW, "Only TopicNameStrategy.");
+    }
   }
 
   private TopicConfigKeys() {}

@@ -145,6 +145,23 @@ class CheckedTopicTest {
   }
 
   @Test
+  void aStrategyIsAcceptedOnlyIfTheChecksFollowIt() throws Exception {
+    String name = "confluent.value.subject.name.strategy";
+    String byTopic = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+    create("strategy", Map.of());
+    set("strategy", name, byTopic);
+    assertThatThrownBy(() -> set("strategy", name, byTopic.replace("Topic", "Record")))
+        .hasMessageContaining("schema.value.subject");
+
+    call(
+        "UpdateTopic",
+        "topic {topic: 'strategy' config {schema_value_subject: 'a.*'}} update_mask {paths: 'config'}");
+    set("strategy", "retention.ms", "100000");
+    assertThatThrownBy(() -> set("strategy", name, byTopic))
+        .hasMessageContaining("no other subject");
+  }
+
+  @Test
   void aLabelOfAnEarlierVersionChecksNothingUntilItIsSetAgain() throws Exception {
     create("label", Map.of("kafka." + VALIDATION, "true"));
     assertThat(shown("label")).isEqualTo("false OFF");

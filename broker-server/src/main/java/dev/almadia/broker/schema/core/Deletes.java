@@ -2,6 +2,7 @@
 package dev.almadia.broker.schema.core;
 
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.metadata.core.topics.TopicSchemas;
 import dev.almadia.internal.v1.StoredVersion;
 import dev.almadia.v1.DeleteSchemaRequest;
 import dev.almadia.v1.DeleteSchemaResponse;
@@ -13,10 +14,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The rules of DeleteSchema. */
 public final class Deletes {
+  /** A warning lists so many ids and topics, because it must fit into an HTTP header. */
+  private static final int LISTED_MAX = 5;
+
   private final Registry registry;
   private final DeleteSchemaRequest request;
   private final String name;
@@ -27,7 +32,11 @@ public final class Deletes {
     this.name = request.getSubject();
   }
 
-  public Decision<Change<DeleteSchemaResponse>> delete() {
+  /**
+   * Takes the rules of all topics. A warning names only the topics that the caller may describe.
+   */
+  public Decision<Change<DeleteSchemaResponse>> delete(
+      Stream<PartRule> rules, Predicate<String> mayDescribe) {
     return SchemaQueries.subject(registry, name, true)
         .then(
             subject ->
@@ -40,6 +49,7 @@ public final class Deletes {
                                 rowsOf(subject, versions),
                                 DeleteSchemaResponse.newBuilder()
                                     .addAllVersions(versions.keySet())
+                                    .addAllWarnings(warnings(versions, rules, mayDescribe))
                                     .build())));
   }
 
@@ -123,6 +133,48 @@ public final class Deletes {
         .map(Map.Entry::getValue);
   }
 
+  private Set<Integer> unusedIds(Map<Integer, StoredVersion> versions) {
+    Set<Integer> unused = new TreeSet<>();
+    versions.values().forEach(version -> unused.add(version.getId()));
+    others(versions).forEach(other -> unused.remove(other.getId()));
+    return unused;
+  }
+
+  /**
+   * A plain record needs its version, and any other its id. A subject that is not named after a
+   * topic may be in use in any topic.
+   */
+  private List<String> warnings(
+      Map<Integer, StoredVersion> versions, Stream<PartRule> rules, Predicate<String> mayDescribe) {
+    if (!request.getPermanent()) {
+      return List.of();
+    }
+    boolean losesIds = !unusedIds(versions).isEmpty();
+    List<String> topics =
+        rules
+            .filter(rule -> rule.covers(name) && (losesIds || rule.isPlain()))
+            .map(PartRule::topic)
+            .toList();
+    if (topics.isEmpty() && !(losesIds && TopicSchemas.ownerOf(name) == null)) {
+      return List.of();
+    }
+    String named = listed(topics.stream().filter(mayDescribe).map(SchemaErrors::quoted));
+    return List.of(
+        (named.isEmpty() ? "a topic" : "topic " + named)
+            + " may still hold records of schema id "
+            + listed(versions.values().stream().map(StoredVersion::getId))
+            + ", which this delete can make unreadable. To get an id back, set the subject's mode"
+            + " to IMPORT, and register the same schema and metadata with that id through the API."
+            + " An ordinary registration gives another id");
+  }
+
+  private static String listed(Stream<? extends Comparable<?>> items) {
+    List<String> all = items.distinct().sorted().map(Object::toString).toList();
+    return all.size() <= LISTED_MAX
+        ? String.join(", ", all)
+        : String.join(", ", all.subList(0, LISTED_MAX)) + " and others";
+  }
+
   private List<Record> rowsOf(Subject subject, Map<Integer, StoredVersion> versions) {
     List<Record> rows = new ArrayList<>();
     if (!request.getPermanent()) {
@@ -131,14 +183,8 @@ public final class Deletes {
               rows.add(Rows.version(name, number, version.toBuilder().setDeleted(true).build())));
       return rows;
     }
-    Set<Integer> unused = new TreeSet<>();
-    versions.forEach(
-        (number, version) -> {
-          rows.add(Rows.version(name, number, null));
-          unused.add(version.getId());
-        });
-    others(versions).forEach(other -> unused.remove(other.getId()));
-    unused.forEach(id -> rows.add(Rows.retired(registry.existing(id))));
+    versions.keySet().forEach(number -> rows.add(Rows.version(name, number, null)));
+    unusedIds(versions).forEach(id -> rows.add(Rows.retired(registry.existing(id))));
     if (versions.size() == subject.versions().size()) {
       rows.add(Rows.config(SubjectConfig.newBuilder().setSubject(name).build()));
     }

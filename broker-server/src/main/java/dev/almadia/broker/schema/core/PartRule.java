@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.schema.core;
 
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicSchemas;
 import dev.almadia.v1.SchemaCheck;
 import dev.almadia.v1.TopicConfig;
+import java.util.stream.Stream;
 
 /**
  * What a topic's settings say about its keys or its values.
@@ -20,6 +22,13 @@ public record PartRule(String topic, Part part, SchemaCheck check, String subjec
         part,
         isKey ? config.getSchemaKey() : config.getSchemaValue(),
         subject.isEmpty() ? topic + "-" + part.word() : subject);
+  }
+
+  /** The rules of all topics. */
+  public static Stream<PartRule> allOf(MetadataImage image) {
+    return image.topics().values().stream()
+        .flatMap(
+            topic -> Stream.of(Part.values()).map(part -> of(topic.name(), topic.config(), part)));
   }
 
   boolean isOff() {

@@ -150,6 +150,10 @@ public final class Registry {
     return subjectNames().stream().map(name -> Objects.requireNonNull(subjects.get(name)));
   }
 
+  Stream<SubjectConfig> configs() {
+    return configs.sorted();
+  }
+
   /** The settings that were set for a subject; the empty name has the global ones. */
   public SubjectConfig config(String subject) {
     SubjectConfig set = configs.get(subject);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.schema.core;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.codec.text.SubjectSetting;
 import dev.almadia.v1.Compatibility;
 import dev.almadia.v1.CompatibilityPolicy;
 import dev.almadia.v1.Record;
@@ -10,28 +12,28 @@ import dev.almadia.v1.SubjectConfig;
 import dev.almadia.v1.SubjectMode;
 import dev.almadia.v1.UpdateSubjectConfigRequest;
 import dev.almadia.v1.UpdateSubjectConfigResponse;
+import java.util.ArrayList;
 import java.util.List;
 
-/** The rules for compatibility levels and modes. */
+/**
+ * The rules for the settings of subjects. Version 0.4.0 keeps and ignores the fields of a stored
+ * config that it does not know, so those need no feature level.
+ */
 public final class SubjectConfigs {
-  private static final SubjectConfig DEFAULTS =
-      SubjectConfig.newBuilder()
-          .setCompatibility(Compatibility.COMPATIBILITY_BACKWARD)
-          .setCompatibilityPolicy(CompatibilityPolicy.COMPATIBILITY_POLICY_STRICT)
-          .setMode(SubjectMode.SUBJECT_MODE_READWRITE)
-          .setNormalize(false)
-          .setValidateFields(false)
-          .setValidateNewSchemas(true)
-          .build();
-
   private SubjectConfigs() {}
 
   /** The settings that apply to a subject. */
   public static SubjectConfig effective(Registry registry, String subject) {
-    return DEFAULTS.toBuilder()
-        .mergeFrom(registry.config(""))
-        .mergeFrom(registry.config(subject))
+    SubjectConfig.Builder config =
+        SubjectSetting.DEFAULTS.toBuilder()
+            .mergeFrom(registry.config(""))
+            .mergeFrom(registry.config(subject));
+    return (isOverridden(registry) ? config.setMode(registry.config("").getMode()) : config)
         .build();
+  }
+
+  private static boolean isOverridden(Registry registry) {
+    return registry.config("").getMode() == SubjectMode.SUBJECT_MODE_READONLY_OVERRIDE;
   }
 
   public static Decision<Change<UpdateSubjectConfigResponse>> update(
@@ -45,8 +47,24 @@ public final class SubjectConfigs {
     if (request.getClearMode()) {
       next.clearMode();
     }
+    for (String path : request.getClearMask().getPathsList()) {
+      FieldDescriptor field = SubjectConfig.getDescriptor().findFieldByName(path);
+      if (field == null || path.equals("subject")) {
+        return Decision.refuse(
+            SchemaErrors.invalid(
+                42203, "This version has no setting " + SchemaErrors.quoted(path)));
+      }
+      next.clearField(field);
+    }
     SubjectConfig config = next.mergeFrom(request.getConfig()).build();
-    List<Record> rows = config.equals(previous) ? List.of() : List.of(Rows.config(config));
+    List<Record> rows =
+        new ArrayList<>(config.equals(previous) ? List.of() : List.of(Rows.config(config)));
+    if (subject.isEmpty() && request.getClearSubjectModes()) {
+      registry
+          .configs()
+          .filter(own -> !own.getSubject().isEmpty() && own.getModeValue() != 0)
+          .forEach(own -> rows.add(Rows.config(own.toBuilder().clearMode().build())));
+    }
     Registry after = registry.with(rows);
     boolean changesLevel =
         !config.toBuilder().clearMode().build().equals(previous.toBuilder().clearMode().build());
@@ -77,7 +95,7 @@ public final class SubjectConfigs {
     }
     return config.getMode() == SubjectMode.UNRECOGNIZED
         ? Decision.refuse(
-            SchemaErrors.invalid(42204, "The mode must be READWRITE, READONLY or IMPORT"))
+            SchemaErrors.invalid(42204, "The mode must be one of " + SubjectSetting.MODE.words()))
         : SubjectNames.checkIfSet(config.getSubject());
   }
 
@@ -87,15 +105,20 @@ public final class SubjectConfigs {
     }
     boolean isOwn =
         !subject.isEmpty()
-            && registry.config(subject).getMode() == SubjectMode.SUBJECT_MODE_READONLY;
+            && registry.config(subject).getModeValue() != 0
+            && !isOverridden(registry);
     return Decision.refuse(
         SchemaErrors.notPermitted(
             (isOwn ? "Subject " + SchemaErrors.quoted(subject) : "The registry")
-                + " is in mode READONLY; 'almadia schemas alter' changes that"));
+                + " is in mode "
+                + SubjectSetting.MODE.wordIn(effective(registry, subject))
+                + "; 'almadia schemas alter' changes that"));
   }
 
   private static boolean isReadOnly(Registry registry, String subject) {
-    return effective(registry, subject).getMode() == SubjectMode.SUBJECT_MODE_READONLY;
+    SubjectMode mode = effective(registry, subject).getMode();
+    return mode == SubjectMode.SUBJECT_MODE_READONLY
+        || mode == SubjectMode.SUBJECT_MODE_READONLY_OVERRIDE;
   }
 
   private static Decision<Ok> checkImportMode(

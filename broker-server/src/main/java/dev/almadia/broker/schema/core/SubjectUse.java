@@ -17,13 +17,7 @@ public record SubjectUse(boolean isPlain, boolean prefixesKeys) {
   public static final SubjectUse ORDINARY = new SubjectUse(false, false);
 
   public static SubjectUse of(String subject, MetadataImage image) {
-    return of(
-        subject,
-        image.topics().values().stream()
-            .flatMap(
-                topic ->
-                    Stream.of(Part.values())
-                        .map(part -> PartRule.of(topic.name(), topic.config(), part))));
+    return of(subject, PartRule.allOf(image));
   }
 
   static SubjectUse of(String subject, Stream<PartRule> rules) {

@@ -139,7 +139,7 @@ final class OriginPolicy {
   private static void allowCors(Request request, HttpHeaders response) {
     response
         .set("access-control-allow-origin", request.header("origin"))
-        .set("access-control-expose-headers", "retry-after");
+        .set("access-control-expose-headers", "retry-after, warning");
     if (request.is("OPTIONS")) {
       response
           .set(

@@ -139,6 +139,13 @@ record RegistryRequest(Exchange exchange, Rpcs rpcs, Map<String, String> segment
         exchange::fail);
   }
 
+  /**
+   * Adds a header, because clients fix the body's form. The text is ASCII without double quotes.
+   */
+  void warn(String text) {
+    exchange.headers().add("warning", "299 - \"" + text + "\"");
+  }
+
   /** Answers with the text of a JSON value, or of a schema. */
   void respond(Object content) {
     exchange.respond(

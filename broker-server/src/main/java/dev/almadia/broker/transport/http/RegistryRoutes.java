@@ -72,7 +72,8 @@ final class RegistryRoutes {
           get("associations/resources/ID", request -> request.respond("[]")),
           get("associations/resources/NAMESPACE/NAME", request -> request.respond("[]")),
           get("associations/subjects/SUBJECT", request -> request.respond("[]")),
-          get("v1/metadata/id", RegistryRoutes::describeCluster));
+          get("v1/metadata/id", RegistryRoutes::describeCluster),
+          get("v1/metadata/version", RegistryRoutes::describeVersion));
 
   private static final Map<String, String> LEFT_OUT =
       Map.of(
@@ -178,6 +179,15 @@ final class RegistryRoutes {
               + " from its URL");
     }
     return segments.size() == 2 ? segments : segments.subList(2, segments.size());
+  }
+
+  private static void describeVersion(RegistryRequest request) {
+    request.call(
+        ClusterServiceGrpc.getGetServerInfoMethod(),
+        GetServerInfoRequest.getDefaultInstance(),
+        server ->
+            request.respond(
+                "{\"version\":\"" + server.getVersion() + "\",\"commitId\":\"unknown\"}"));
   }
 
   private static void describeCluster(RegistryRequest request) {

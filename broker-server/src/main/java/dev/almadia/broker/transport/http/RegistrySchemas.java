@@ -201,6 +201,7 @@ final class RegistrySchemas {
         deleted -> {
           JsonArray versions = new JsonArray();
           deleted.getVersionsList().forEach(versions::add);
+          deleted.getWarningsList().forEach(request::warn);
           request.respond(wanted.hasVersion() ? versions.get(0) : versions);
         });
   }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.http;
 
+import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import dev.almadia.broker.core.SafeText;
-import dev.almadia.v1.Compatibility;
-import dev.almadia.v1.CompatibilityPolicy;
+import dev.almadia.codec.text.SubjectSetting;
 import dev.almadia.v1.GetSubjectConfigRequest;
 import dev.almadia.v1.GetSubjectConfigResponse;
 import dev.almadia.v1.SchemaServiceGrpc;
@@ -20,7 +21,6 @@ final class RegistrySettings {
   private static final String NEW_LEVEL = "compatibility";
 
   private static final String LEVEL = "compatibilityLevel";
-  private static final String POLICY = "compatibilityPolicy";
 
   private RegistrySettings() {}
 
@@ -28,48 +28,74 @@ final class RegistrySettings {
     read(
         request,
         found -> {
-          if (!hasLevelOrPolicy(found.getConfig()) && !mayInherit(request)) {
+          if (!hasConfig(found.getConfig()) && !mayInherit(request)) {
             throw unset(40408, request, "compatibility level");
           }
           SubjectConfig.Builder shown = found.getEffective().toBuilder();
-          // Other registries have no default policy, so tools would see it as a change.
-          if (shown.getCompatibilityPolicy() == CompatibilityPolicy.COMPATIBILITY_POLICY_STRICT
-              || !mayInherit(request)) {
-            shown.setCompatibilityPolicy(found.getConfig().getCompatibilityPolicy());
+          // Other registries show only the level's default, so tools would see more as a change.
+          for (SubjectSetting setting : SubjectSetting.OF_CONFIG) {
+            boolean isDefault =
+                setting
+                    .wordIn(found.getEffective())
+                    .equals(setting.wordIn(SubjectSetting.DEFAULTS));
+            if (setting != SubjectSetting.COMPATIBILITY
+                && !setting.isIn(found.getConfig())
+                && (isDefault || !mayInherit(request))) {
+              shown.clearField(setting.field());
+            }
           }
           request.respond(describe(LEVEL, shown.build()));
         });
   }
 
+  /** As in Confluent's API, null removes a setting. */
   static void putConfig(RegistryRequest request) {
     JsonObject body = request.body();
     RegistryJson.refuseFields(body, "alias", "aliasForDeks", "compatibilityGroup");
     RegistryJson.refuseFields(body, "defaultMetadata", "overrideMetadata");
     RegistryJson.refuseFields(body, "defaultRuleSet", "overrideRuleSet");
     UpdateSubjectConfigRequest.Builder change = changeOf(request);
-    SubjectConfig.Builder config = change.getConfigBuilder();
-    String level = RegistryJson.has(body, NEW_LEVEL) ? NEW_LEVEL : LEVEL;
-    if (RegistryJson.has(body, level)) {
-      config.setCompatibility(RegistryJson.constant(body, level, Compatibility.class, 42203));
+    if (RegistryJson.has(body, LEVEL) && !RegistryJson.has(body, NEW_LEVEL)) {
+      body.add(NEW_LEVEL, body.get(LEVEL));
     }
-    if (RegistryJson.has(body, POLICY)) {
-      config.setCompatibilityPolicy(
-          RegistryJson.constant(body, POLICY, CompatibilityPolicy.class, 42203));
+    for (SubjectSetting setting : SubjectSetting.OF_CONFIG) {
+      String name = setting.field().getJsonName();
+      String word = RegistryJson.text(body, name, 42203);
+      if (body.get(name) instanceof JsonNull) {
+        change.getClearMaskBuilder().addPaths(setting.field().getName());
+      } else if (body.has(name) && !setting.maybeSet(change.getConfigBuilder(), word)) {
+        throw RegistryErrors.refusal(
+            42203,
+            "The "
+                + name
+                + " '"
+                + SafeText.of(word)
+                + "' is invalid; use one of "
+                + setting.words());
+      }
+    }
+    if (change.getConfig().getValidateRules()) {
+      request.warn("the registry checks the form of rules; only clients check their expressions");
     }
     update(request, change, changed -> request.respond(describe(NEW_LEVEL, change.getConfig())));
   }
 
   /** Answers with the settings that were removed. */
   static void deleteConfig(RegistryRequest request) {
+    UpdateSubjectConfigRequest.Builder change = changeOf(request);
+    SubjectSetting.OF_CONFIG.forEach(
+        one -> change.getClearMaskBuilder().addPaths(one.field().getName()));
     update(
         request,
-        changeOf(request).setClearCompatibility(true),
+        change,
         changed -> {
-          if (!hasLevelOrPolicy(changed.getPrevious()) && !request.subjectOrGlobal().isEmpty()) {
+          if (!hasConfig(changed.getPrevious()) && !request.subjectOrGlobal().isEmpty()) {
             throw unset(40401, request, "compatibility level");
           }
-          request.respond(
-              describe(LEVEL, before(changed).toBuilder().clearCompatibilityPolicy().build()));
+          SubjectConfig.Builder shown =
+              changed.getPrevious().toBuilder().clearCompatibilityPolicy();
+          shown.setCompatibility(before(changed).getCompatibility());
+          request.respond(describe(LEVEL, shown.build()));
         });
   }
 
@@ -89,14 +115,14 @@ final class RegistrySettings {
     change
         .getConfigBuilder()
         .setMode(RegistryJson.constant(request.body(), "mode", SubjectMode.class, 42204));
-    update(request, change, changed -> respondWithMode(request, changed.getEffective()));
+    update(request, change, changed -> respondWithMode(request, changed.getConfig()));
   }
 
   /** Answers with the mode that was removed. */
   static void deleteMode(RegistryRequest request) {
     update(
         request,
-        changeOf(request).setClearMode(true),
+        changeOf(request).setClearMode(true).setClearSubjectModes(request.flag("recursive")),
         changed -> {
           if (changed.getPrevious().getModeValue() == 0 && !request.subjectOrGlobal().isEmpty()) {
             throw unset(40401, request, "mode");
@@ -109,8 +135,8 @@ final class RegistrySettings {
     return changed.getEffective().toBuilder().mergeFrom(changed.getPrevious()).build();
   }
 
-  private static boolean hasLevelOrPolicy(SubjectConfig config) {
-    return config.getCompatibilityValue() != 0 || config.getCompatibilityPolicyValue() != 0;
+  private static boolean hasConfig(SubjectConfig config) {
+    return SubjectSetting.OF_CONFIG.stream().anyMatch(setting -> setting.isIn(config));
   }
 
   private static boolean mayInherit(RegistryRequest request) {
@@ -129,11 +155,16 @@ final class RegistrySettings {
 
   private static JsonObject describe(String levelField, SubjectConfig config) {
     JsonObject json = new JsonObject();
-    if (config.getCompatibilityValue() != 0) {
-      json.addProperty(levelField, RegistryJson.nameOf(config.getCompatibility()));
-    }
-    if (config.getCompatibilityPolicyValue() != 0) {
-      json.addProperty(POLICY, RegistryJson.nameOf(config.getCompatibilityPolicy()));
+    for (SubjectSetting setting : SubjectSetting.OF_CONFIG) {
+      String name =
+          setting == SubjectSetting.COMPATIBILITY ? levelField : setting.field().getJsonName();
+      if (setting.isIn(config)) {
+        json.add(
+            name,
+            config.getField(setting.field()) instanceof Boolean isOn
+                ? new JsonPrimitive(isOn)
+                : new JsonPrimitive(setting.wordIn(config)));
+      }
     }
     return json;
   }

@@ -28,6 +28,7 @@ import dev.almadia.v1.SchemaCheck;
 import dev.almadia.v1.SchemaType;
 import dev.almadia.v1.TopicConfig;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Encoding, decoding and checking the records of the topic 'orders'. */
@@ -68,7 +69,9 @@ class RecordRulesTest {
 
   private void delete(String subject) {
     var request = DeleteSchemaRequest.newBuilder().setSubject(subject).build();
-    registry = registry.with(new Deletes(registry, request).delete().value().records());
+    registry =
+        registry.with(
+            new Deletes(registry, request).delete(Stream.of(), topic -> true).value().records());
   }
 
   private static Record value(String hex) {

@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -117,7 +118,7 @@ class RegistryRulesTest {
     var request = DeleteSchemaRequest.newBuilder().setSubject(subject).setPermanent(isPermanent);
     return apply(
             new Deletes(registry, (version == 0 ? request : request.setVersion(version)).build())
-                .delete())
+                .delete(Stream.of(), topic -> true))
         .map(DeleteSchemaResponse::getVersionsList);
   }
 
@@ -498,7 +499,12 @@ class RegistryRulesTest {
     for (boolean isPermanent : List.of(false, true)) {
       DeleteSchemaRequest request =
           DeleteSchemaRequest.newBuilder().setSubject("s").setPermanent(isPermanent).build();
-      apply(new Deletes(registry, request).delete().value().within(registry, 1)).require();
+      apply(
+              new Deletes(registry, request)
+                  .delete(Stream.of(), topic -> true)
+                  .value()
+                  .within(registry, 1))
+          .require();
     }
     assertThat(registry.subjectNames()).isEmpty();
   }

@@ -136,6 +136,7 @@ class RegistryRoutesTest {
     assertThat(get("/associations/resources/-/orders?resourceType=topic")).isEqualTo(json("[]"));
     assertThat(get("/contexts")).isEqualTo(json("[.]"));
     assertThat(get("/schemas/types")).isEqualTo(json("[JSON,PROTOBUF,AVRO]"));
+    assertThat(field("/v1/metadata/version", "version").getAsString()).isNotEmpty();
     assertThat(field("/v1/metadata/id", "id").getAsString()).isNotEmpty();
   }
 
@@ -242,6 +243,43 @@ class RegistryRoutesTest {
         .isEqualTo(json("{mode:IMPORT}"));
     assertRefused(call(1, "GET /config/own", ""), 40408);
     assertRefused(call(1, "GET /mode/own", ""), 40409);
+  }
+
+  @Test
+  void aSwitchStaysUntilItIsNullOrDeleted() throws Exception {
+    String all = "normalize:true,validateFields:false,validateNewSchemas:false,validateRules:true}";
+    assertThat(ask("PUT /config/switches", "{" + all)).isEqualTo(json("{" + all));
+    assertThat(get("/config/switches")).isEqualTo(json("{compatibilityLevel:BACKWARD," + all));
+
+    ask("PUT /config/switches", "{normalize:null,validateFields:null,validateRules:null}");
+    assertThat(get("/config/switches?defaultToGlobal=true"))
+        .isEqualTo(ask("DELETE /config/switches", ""))
+        .isEqualTo(json("{compatibilityLevel:BACKWARD,validateNewSchemas:false}"));
+    assertRefused(call(1, "GET /config/switches", ""), 40408);
+    assertRefused(call(1, "PUT /config/switches", "{normalize:maybe}"), 42203);
+  }
+
+  @Test
+  void theGlobalModeCanOverrideAndRemoveThoseOfSubjects() throws Exception {
+    ask("PUT /mode/open", "{mode:READWRITE}");
+    ask("PUT /mode", "{mode:READONLY_OVERRIDE}");
+    Response overridden = call(1, "POST /subjects/open/versions", INT);
+    ask("DELETE /mode?recursive=true", "");
+
+    assertRefused(overridden, 42205);
+    assertRefused(call(1, "GET /mode/open", ""), 40409);
+  }
+
+  @Test
+  void aPermanentDeleteSaysHowToGetTheIdBack() throws Exception {
+    int id = register("undone", "{schema:'\"float\"'}");
+    assertThat(call(1, "DELETE /subjects/undone", "").headers()).doesNotContainKey("warning");
+    Response deleted = call(1, "DELETE /subjects/undone?permanent=true", "");
+    assertThat(deleted.text()).isEqualTo("[1]");
+    assertThat(deleted.headers().get("warning")).contains("schema id " + id, "IMPORT");
+
+    ask("PUT /mode/undone", "{mode:IMPORT}");
+    assertThat(register("undone", "{schema:'\"float\"',id:" + id + "}")).isEqualTo(id);
   }
 
   @ParameterizedTest

@@ -104,7 +104,9 @@ public enum Feature {
   /** A damaged entry is copied from any replica that has it. */
   ENTRY_REPAIRS("entry-repairs", 4),
   /** A batch that no replica can read can be given up. */
-  LOST_BATCHES("lost-batches", 4);
+  LOST_BATCHES("lost-batches", 4),
+  /** The registry's mode READONLY_OVERRIDE. Earlier versions would take it for READWRITE. */
+  READONLY_OVERRIDE("readonly-override", 4);
 
   private final String apiName;
   private final int level;
