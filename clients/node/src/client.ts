@@ -11,7 +11,7 @@ import { Producer, type ProducerOptions } from './producer';
 import { Queue } from './queue';
 import { Reader, type ReaderOptions } from './reader';
 import { type Data, encode, type ReadRecord, recordOf, type SendOptions } from './records';
-import { type DecodedRecord, decodeAll, type EncodeOptions, encodeAll } from './schemas';
+import { type DecodedData, type DecodedRecord, type DecodeOptions, decodeAll, type EncodeOptions, encodeAll } from './schemas';
 import { positionOf, type Start } from './source';
 import { Transaction, type TransactionOptions } from './transaction';
 import { Worker, type WorkerOptions } from './worker';
@@ -121,15 +121,16 @@ export class Client {
 
   /**
    * Turns JSON texts into values or keys for a topic, all with one version of its subject.
+   * A key or value that `decode` returned keeps its Protobuf message, and its schema unless you name a version.
    * If one does not match, the error's reason is SCHEMA_MISMATCH, and `metadata.record` is its position.
    */
-  encode(topic: string, documents: string[], options: EncodeOptions = {}): Promise<Buffer[]> {
+  encode(topic: string, documents: string[] | DecodedData[], options: EncodeOptions = {}): Promise<Buffer[]> {
     return encodeAll(this.connection, topic, documents, options);
   }
 
   /** Turns the keys and values of records into JSON texts. One that cannot be decoded has an error instead. */
-  decode(records: ReadRecord[]): Promise<DecodedRecord[]> {
-    return decodeAll(this.connection, records);
+  decode(records: ReadRecord[], options: DecodeOptions = {}): Promise<DecodedRecord[]> {
+    return decodeAll(this.connection, records, options);
   }
 
   async createTopic(name: string, options: TopicOptions = {}): Promise<pb.Topic> {

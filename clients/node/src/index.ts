@@ -18,6 +18,6 @@ export { Producer, type ProducerOptions } from './producer';
 export { type LeasedRecord, type PostponeOptions, Queue, type ReceiveOptions, type ReleaseOptions } from './queue';
 export { Reader, type ReaderOptions } from './reader';
 export type { Data, ReadRecord, SendOptions, TopicPartition } from './records';
-export type { DecodedData, DecodedRecord, EncodeOptions } from './schemas';
+export type { DecodedData, DecodedRecord, DecodeOptions, EncodeOptions } from './schemas';
 export { Transaction, type TransactionOptions } from './transaction';
 export { Worker, type WorkerOptions } from './worker';

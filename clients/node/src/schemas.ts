@@ -26,6 +26,11 @@ export interface EncodeOptions {
   messageName?: string;
 }
 
+export interface DecodeOptions {
+  /** The Protobuf message of records that can be either of two. */
+  messageName?: string;
+}
+
 /** A key or value that names a schema. */
 export interface DecodedData {
   schemaId: number;
@@ -33,6 +38,8 @@ export interface DecodedData {
   json: string | null;
   /** Why `json` is null. */
   error: string | null;
+  /** The full name of the Protobuf message. */
+  messageName?: string;
 }
 
 /** A part is null if it names no schema. */
@@ -41,21 +48,32 @@ export interface DecodedRecord {
   value: DecodedData | null;
 }
 
-export async function encodeAll(connection: Connection, topic: string, documents: string[], options: EncodeOptions): Promise<Buffer[]> {
+export async function encodeAll(
+  connection: Connection,
+  topic: string,
+  documents: (string | DecodedData)[],
+  options: EncodeOptions,
+): Promise<Buffer[]> {
   TEXT('topic', topic);
   checkOptions('encode', options, { isKey: FLAG, subject: TEXT, version: NUMBER, schemaId: NUMBER, messageName: TEXT });
-  if (!Array.isArray(documents) || documents.some((each) => typeof each !== 'string'))
-    throw new TypeError('documents must be an array of JSON texts: use [JSON.stringify(document)]');
-  const [texts, request] = [[...documents], pb.EncodeRequest.create({ ...options, topic })];
+  const texts = Array.isArray(documents) ? documents.map((each) => (typeof each === 'string' ? each : each?.schemaId && each.json)) : null;
+  if (!texts?.every((each) => typeof each === 'string'))
+    throw new TypeError('documents must be an array of JSON texts, or of decoded data without an error: use [JSON.stringify(document)]');
+  const request = pb.EncodeRequest.create({ ...options, topic });
+  const named = request.version || request.schemaId ? { schemaId: 0 } : {};
+  const origins = documents.map((each) => pb.DocumentOrigin.create(typeof each === 'string' ? {} : { ...each, ...named }));
+  const hasOrigins = documents.some((each) => typeof each !== 'string');
   const sizes = texts.map((text) => Buffer.byteLength(text));
   const data: Buffer[] = [];
   do {
     request.json = texts.slice(data.length, endOfPart(sizes, data.length));
+    if (hasOrigins) request.origins = { items: origins.slice(data.length, data.length + request.json.length) };
     const answer = await call(connection, SCHEMAS.encode, request).catch((error) => {
       if (error instanceof AlmadiaError && error.metadata.record)
         error.metadata.record = String(Number(error.metadata.record) + data.length);
       throw error;
     });
+    if (hasOrigins && !answer.originsUsed) throw lacking('encoding of decoded records', '0.5.0');
     checkProgress(answer.data.length, request.json.length);
     data.push(...answer.data);
     request.version = answer.version;
@@ -63,7 +81,8 @@ export async function encodeAll(connection: Connection, topic: string, documents
   return data;
 }
 
-export async function decodeAll(connection: Connection, records: ReadRecord[]): Promise<DecodedRecord[]> {
+export async function decodeAll(connection: Connection, records: ReadRecord[], options: DecodeOptions): Promise<DecodedRecord[]> {
+  checkOptions('decode', options, { messageName: TEXT });
   if (!Array.isArray(records) || !records.every((each) => isFields(each) && typeof each.topic === 'string'))
     throw new TypeError('records must be an array of the records that were read');
   const all = records.map(({ topic, key, value, headers }, at) => ({ topic, at, message: messageOf(value, { key, headers }) }));
@@ -73,7 +92,7 @@ export async function decodeAll(connection: Connection, records: ReadRecord[]): 
     const sizes = own.map((each) => sizeOf(each.message));
     for (let done = 0; done < own.length; ) {
       const part = own.slice(done, endOfPart(sizes, done)).map((each) => each.message);
-      for (const decoded of await decodePart(connection, { topic, records: part })) results[own[done++].at] = decoded;
+      for (const decoded of await decodePart(connection, { ...options, topic, records: part })) results[own[done++].at] = decoded;
     }
   }
   return results;
@@ -92,7 +111,9 @@ async function decodePart(connection: Connection, request: pb.DecodeRequest): Pr
 }
 
 function dataOf(data?: pb.DecodedData): DecodedData | null {
-  return data ? { schemaId: data.schemaId, json: data.json || null, error: data.error || null } : null;
+  if (!data) return null;
+  const { schemaId, json, error, messageName } = data;
+  return { schemaId, json: json || null, error: error || null, ...(messageName && { messageName }) };
 }
 
 /** The end of the items that go into one request. A large item goes alone. */
@@ -115,7 +136,11 @@ async function call<Request, Answer>(connection: Connection, method: Method<Requ
     return await connection.call(method, request);
   } catch (error) {
     if (!(error instanceof AlmadiaError) || error.code !== 'UNIMPLEMENTED' || error.reason) throw error;
-    const text = 'The server has no schema registry: it needs version 0.4.0 or later';
-    throw refusal(text, 'FEATURE_NOT_ENABLED', { feature: 'schemas' }, error.code);
+    throw lacking('schema registry', '0.4.0');
   }
+}
+
+function lacking(what: string, version: string): AlmadiaError {
+  const text = `The server has no ${what}: it needs version ${version} or later`;
+  return refusal(text, 'FEATURE_NOT_ENABLED', { feature: 'schemas' }, 'UNIMPLEMENTED');
 }

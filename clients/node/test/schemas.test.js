@@ -10,17 +10,21 @@ const recordOf = (topic, value) => ({ topic, key: null, value: Buffer.from(value
 /** `encodes` has what each Encode asked for. The first ones fail. */
 async function registry(context, failures = 0) {
   const [server, encodes] = [await fakeServer(context, SchemaServiceService, ['encode', 'decode']), []];
+  const seen = [];
   const answers = {
-    encode({ topic, subject, version, json }, answer) {
+    encode({ topic, subject, version, json, origins }, answer) {
+      seen.push(...(origins?.items ?? []).map((each) => `${each.schemaId} ${each.messageName}`));
       if (encodes.push([topic, subject, version, json.length]) <= failures)
         return answer(statusOf('UNAVAILABLE', 'NO_LEADER', { retry_class: 'BACKOFF' }));
       if (json.includes('bad')) return answer(statusOf('INVALID_ARGUMENT', 'SCHEMA_MISMATCH', { record: String(json.indexOf('bad')) }));
       const data = json.slice(0, ANSWERED_MAX).flatMap((text) => (text === 'mute' ? [] : [Buffer.from(text)]));
-      answer(null, EncodeResponse.create({ data, subject: 's', version: 3 }));
+      answer(null, EncodeResponse.create({ data, subject: 's', version: 3, originsUsed: topic !== 'old' }));
     },
-    decode({ topic, records }, answer) {
+    decode({ topic, records, messageName }, answer) {
       if (records.some(({ value }) => value.length > 2 << 20)) return answer(statusOf('INVALID_ARGUMENT', 'BATCH_TOO_LARGE'));
-      const decoded = records.slice(0, ANSWERED_MAX).map(({ value }) => ({ value: { schemaId: 1, json: `${topic} ${value}` } }));
+      const decoded = records
+        .slice(0, ANSWERED_MAX)
+        .map(({ value }) => ({ value: { schemaId: 1, json: `${topic} ${value}`, messageName } }));
       answer(null, DecodeResponse.create({ records: decoded }));
     },
   };
@@ -30,7 +34,7 @@ async function registry(context, failures = 0) {
       answers[name](call.request, answer);
     }
   });
-  return { client: clientFor(context, server.address), encodes };
+  return { client: clientFor(context, server.address), encodes, seen };
 }
 
 test('the rest is encoded with the version of the first answer', async (context) => {
@@ -43,6 +47,16 @@ test('a mismatch names its position in the whole list', async (context) => {
   const [{ client, encodes }, large] = [await registry(context), 'x'.repeat(600_000)];
   await assert.rejects(client.encode('t', [large, large, 'bad']), (error) => error.metadata.record === '2');
   assert.deepEqual(encodes.map(String), ['t,,0,1', 't,,3,2']);
+});
+
+test('a decoded value keeps its origin or is refused', async (context) => {
+  const [{ client, seen }, large] = [await registry(context), 'x'.repeat(600_000)];
+  const [{ value }] = await client.decode([recordOf('t', '1')], { messageName: 'B' });
+  await client.encode('t', [large, { ...value, json: large }]);
+  await client.encode('t', [value], { version: 2 });
+  assert.deepEqual(seen, ['0 ', '1 B', '0 B']);
+  await assert.rejects(client.encode('t', [{ ...value, json: null }]), TypeError);
+  await assert.rejects(client.encode('old', [value]), /0\.5\.0 or later/);
 });
 
 test('an answer without results is an error', async (context) => {

@@ -17,6 +17,7 @@ ANSWERED_MAX = 7_000
 class Registry(stubs.SchemaServiceServicer):
     def __init__(self):
         self.encodes, self.failures = [], 0
+        self.origins, self.knows_origins = [], True
 
     def Encode(self, request, context):
         self.encodes.append((request.topic, request.subject, request.version, len(request.json)))
@@ -24,12 +25,15 @@ class Registry(stubs.SchemaServiceServicer):
             abort(context, grpc.StatusCode.UNAVAILABLE, "NO_LEADER", retry_class="BACKOFF")
         if "bad" in request.json:
             abort(context, grpc.StatusCode.INVALID_ARGUMENT, "SCHEMA_MISMATCH", record=str(list(request.json).index("bad")))
-        return pb.EncodeResponse(data=[each.encode() for each in request.json[:ANSWERED_MAX] if each != "mute"], subject="s", version=3)
+        self.origins += [(each.schema_id, each.message_name) for each in request.origins.items]
+        return pb.EncodeResponse(data=[each.encode() for each in request.json[:ANSWERED_MAX] if each != "mute"], subject="s", version=3,
+                                 origins_used=self.knows_origins)
 
     def Decode(self, request, context):
         if request.ByteSize() > 2 << 20:
             abort(context, grpc.StatusCode.INVALID_ARGUMENT, "BATCH_TOO_LARGE")
-        return pb.DecodeResponse(records=[{"value": {"schema_id": 1, "json": f"{request.topic} {each.value.decode()}"}}
+        return pb.DecodeResponse(records=[{"value": {"schema_id": 1, "json": f"{request.topic} {each.value.decode()}",
+                                                     "message_name": request.message_name}}
                                           for each in request.records[:ANSWERED_MAX]])
 
 
@@ -54,6 +58,19 @@ def test_a_mismatch_names_its_position_in_the_whole_list(registry):
     with pytest.raises(almadia.InvalidRequestError) as raised:
         registry.client.encode("t", ["x" * 600_000] * 2 + ["bad"])
     assert (raised.value.metadata["record"], [each[3] for each in registry.encodes]) == ("2", [1, 2])
+
+
+def test_a_decoded_value_keeps_its_origin_or_is_refused(registry):
+    [(_, value)] = registry.client.decode([record("t", "1")], message_name="B")
+    assert (value, value.message_name) == ((1, "t 1", None), "B")
+    registry.client.encode("t", ["x" * 600_000, value._replace(json="x" * 600_000)])
+    registry.client.encode("t", [value], version=2)
+    assert registry.origins == [(0, ""), (1, "B"), (0, "B")]
+    with pytest.raises(TypeError, match="not decoded"):
+        registry.client.encode("t", [value._replace(json=None)])
+    registry.knows_origins = False
+    with pytest.raises(almadia.InvalidRequestError, match=r"0\.5\.0 or later"):
+        registry.client.encode("t", [value])
 
 
 def test_an_answer_without_results_is_an_error(registry):

@@ -16,7 +16,7 @@ from ._producer import ProducerCore, ProducerHandle
 from ._reader import Start, position_of
 from ._records import Data, Record, encode
 from ._rules import Rules
-from ._schemas import DecodedRecord, decode_all, encode_all
+from ._schemas import DecodedData, DecodedRecord, decode_all, encode_all
 from ._steps import P, Steps, T
 from ._worker import WorkerCore
 from .errors import AlreadyExistsError, NotFoundError
@@ -164,19 +164,23 @@ class ClientCore:
             LOG.warning("%s/%d has lost records to damage (%d), so this answer may be outdated", topic, found.partition, found.lost_records)
         return Record(topic, found.partition, found.offset, found.record, found.append_time_ms) if found.HasField("record") else None
 
-    def _encode(self, topic: str, documents: Iterable[str], *, is_key: bool = False, subject: str = "", version: int = 0,
-                schema_id: int = 0, message_name: str = "") -> Steps[list[bytes]]:
+    def _encode(self, topic: str, documents: Iterable[str] | Iterable[DecodedData], *, is_key: bool = False, subject: str = "",
+                version: int = 0, schema_id: int = 0, message_name: str = "") -> Steps[list[bytes]]:
         """Turns JSON texts into values or keys for a topic, all with one version of its subject: by default the latest.
 
+        A key or value that `decode` returned keeps its Protobuf message, and its schema unless you name a version.
         If one does not match, the error's reason is SCHEMA_MISMATCH, and its metadata "record" is the position.
         """
         request = EncodeRequest(topic=topic, is_key=is_key, subject=subject, version=version, schema_id=schema_id,
                                 message_name=message_name)
         return encode_all(self._connection, request, documents)
 
-    def _decode(self, records: Iterable[Record]) -> Steps[list[DecodedRecord]]:
-        """Turns the keys and values of records into JSON texts. One that cannot be decoded has an error instead."""
-        return decode_all(self._connection, records)
+    def _decode(self, records: Iterable[Record], *, message_name: str = "") -> Steps[list[DecodedRecord]]:
+        """Turns the keys and values of records into JSON texts. One that cannot be decoded has an error instead.
+
+        `message_name` is the Protobuf message of records that can be either of two.
+        """
+        return decode_all(self._connection, records, message_name)
 
     def _close(self) -> Steps[None]:
         """Closes the workers, producers, readers and consumers that are still open, and then the connections."""

@@ -25,6 +25,24 @@ class DecodedData(NamedTuple):
     error: str | None
     """Why `json` is None."""
 
+    @property
+    def message_name(self) -> str | None:
+        """The full name of the Protobuf message."""
+        return getattr(self, "_message_name", None)
+
+
+class _DecodedMessage(DecodedData):
+    """Keeps the name outside the tuple, because programs unpack three items."""
+
+    def _named(self, name: str | None) -> "_DecodedMessage":
+        self._message_name = name
+        return self
+
+    def _replace(self, **changes: Any) -> "_DecodedMessage":  # type: ignore[override]
+        return super()._replace(**changes)._named(self.message_name)
+
+    __replace__ = _replace
+
 
 class DecodedRecord(NamedTuple):
     """A part is None if it names no schema."""
@@ -33,18 +51,26 @@ class DecodedRecord(NamedTuple):
     value: DecodedData | None
 
 
-def encode_all(connection: Connection, request: pb.EncodeRequest, documents: Iterable[str]) -> Steps[list[bytes]]:
-    texts = _list_of(str, documents, "documents must be a list of JSON texts: use [json.dumps(document)]")
+def encode_all(connection: Connection, request: pb.EncodeRequest, documents: Iterable[str | DecodedData]) -> Steps[list[bytes]]:
+    items = _list_of((str, DecodedData), documents, "documents must be a list of JSON texts: use [json.dumps(document)]")
+    texts = _list_of(str, (getattr(each, "json", each) for each in items), "a document was not decoded: send its record's bytes instead")
+    is_schema_named = request.version or request.schema_id
+    origins = [pb.DocumentOrigin(schema_id=0 if is_schema_named else getattr(each, "schema_id", 0),
+                                 message_name=getattr(each, "message_name", None)) for each in items] if items != texts else []
     sizes = [len(text.encode()) for text in texts]
     data: list[bytes] = []
     while True:
-        request.json[:] = texts[len(data):_end_of_part(sizes, len(data))]
+        part = slice(len(data), _end_of_part(sizes, len(data)))
+        request.json[:] = texts[part]
+        request.origins.CopyFrom(pb.DocumentOrigins(items=origins[part]))
         try:
             answer = yield from _call(connection, "Encode", request, pb.EncodeResponse)
         except errors.AlmadiaError as error:
             if "record" in error.metadata:
                 error.metadata["record"] = str(int(error.metadata["record"]) + len(data))
             raise
+        if origins and not answer.origins_used:
+            raise _lacking("encoding of decoded records", "0.5.0")
         _check_progress(len(answer.data), len(request.json))
         data += answer.data
         if len(data) == len(texts):
@@ -52,7 +78,7 @@ def encode_all(connection: Connection, request: pb.EncodeRequest, documents: Ite
         request.version = answer.version
 
 
-def decode_all(connection: Connection, given: Iterable[Record]) -> Steps[list[DecodedRecord]]:
+def decode_all(connection: Connection, given: Iterable[Record], message_name: str) -> Steps[list[DecodedRecord]]:
     records = _list_of(Record, given, "records must be a list of the records that were read")
     results: dict[int, DecodedRecord] = {}
     for topic in dict.fromkeys(record.topic for record in records):
@@ -62,7 +88,7 @@ def decode_all(connection: Connection, given: Iterable[Record]) -> Steps[list[De
         decoded: list[DecodedRecord] = []
         while len(decoded) < len(messages):
             part = messages[len(decoded):_end_of_part(sizes, len(decoded))]
-            decoded += yield from _decode_part(connection, pb.DecodeRequest(topic=topic, records=part))
+            decoded += yield from _decode_part(connection, pb.DecodeRequest(topic=topic, records=part, message_name=message_name))
         results.update(zip(places, decoded))
     return [results[at] for at in range(len(records))]
 
@@ -81,10 +107,11 @@ def _decode_part(connection: Connection, request: pb.DecodeRequest) -> Steps[lis
 
 
 def _data_of(data: pb.DecodedData) -> DecodedData:
-    return DecodedData(data.schema_id, data.json or None, data.error or None)
+    items = data.schema_id, data.json or None, data.error or None
+    return _DecodedMessage(*items)._named(data.message_name) if data.message_name else DecodedData(*items)
 
 
-def _list_of(kind: type, given: Any, advice: str) -> list[Any]:
+def _list_of(kind: type | tuple[type, ...], given: Any, advice: str) -> list[Any]:
     # A string or a dict would be taken apart into its characters or keys.
     items = None if isinstance(given, (str, bytes, dict)) or not isinstance(given, Iterable) else list(given)
     if items is None or not all(isinstance(item, kind) for item in items):
@@ -113,5 +140,9 @@ def _call(connection: Connection, method: str, request: Message, answer: type[M]
     except errors.AlmadiaError as error:
         if error.code != "UNIMPLEMENTED" or error.reason:
             raise
-        raise errors.make("The server has no schema registry: it needs version 0.4.0 or later", error.code, "FEATURE_NOT_ENABLED",
-                          feature="schemas", outcome="NOT_APPLIED") from None
+        raise _lacking("schema registry", "0.4.0") from None
+
+
+def _lacking(what: str, version: str) -> errors.AlmadiaError:
+    return errors.make(f"The server has no {what}: it needs version {version} or later", "UNIMPLEMENTED", "FEATURE_NOT_ENABLED",
+                       feature="schemas", outcome="NOT_APPLIED")

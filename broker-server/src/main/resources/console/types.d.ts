@@ -53,6 +53,8 @@ interface FieldPath {
 /** A record that has passed the filters, with its key and value decoded. */
 interface Match extends Pick<Row, 'partition' | 'offset' | 'timeMs' | 'size' | 'error'> {
   record: Api.Record;
+  /** Its Protobuf messages. */
+  names?: { keyMessageName?: string; messageName?: string };
 }
 
 interface Row {

@@ -64,9 +64,9 @@ const FORMATS = {
   },
   jsonl: {
     head: () => '',
-    line({ partition, offset, timeMs, error, record: { timestampMs, key, value, headers } }) {
+    line({ partition, offset, timeMs, error, names, record: { timestampMs, key, value, headers } }) {
       const times = { appended: isoTime(timeMs), timestamp: isoTime(timestampMs) };
-      const facts = JSON.stringify({ partition, offset, ...times, headers: headers && jsonHeaders(headers), decodeError: error });
+      const facts = JSON.stringify({ partition, offset, ...times, ...names, headers: headers && jsonHeaders(headers), decodeError: error });
       return `${facts.slice(0, -1)},${jsonMember('key', key)},${jsonMember('value', value)}}\n`;
     },
   },

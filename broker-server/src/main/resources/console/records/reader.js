@@ -278,7 +278,7 @@ export class RecordReader {
         if (error) this.undecoded++;
         if (!isMatch) continue;
         const match = { partition, offset, timeMs: num(batch.appendTimeMs), record, size: base64Size(stored.value), error };
-        if (this.#sink) this.#sink.add(match);
+        if (this.#sink) this.#sink.add({ ...match, names: { keyMessageName: key?.messageName, messageName: value?.messageName } });
         else this.#pending.push(rowOf(match, columns));
         this.matched++;
       }

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.schema.core.CopyEncoder;
 import dev.almadia.broker.schema.core.ParsedSchemas;
 import dev.almadia.broker.schema.core.RecordDecoder;
 import dev.almadia.broker.schema.core.RecordDecoder.Doubt;
@@ -96,6 +97,10 @@ final class RecordCoding {
                                 call,
                                 () ->
                                     RecordEncoder.of(registry, cache, request, config)
+                                        .map(
+                                            own ->
+                                                new CopyEncoder(
+                                                    registry, cache, request, config, own))
                                         .map(encoder -> encodeSome(encoder, request)))));
   }
 
@@ -106,13 +111,11 @@ final class RecordCoding {
         : log.current(call.deadline());
   }
 
-  private EncodeResponse encodeSome(RecordEncoder encoder, EncodeRequest request) {
+  private EncodeResponse encodeSome(CopyEncoder encoder, EncodeRequest request) {
     return EncodeResponse.newBuilder()
         .addAllData(
-            some(
-                request.getJsonCount(),
-                at -> encoder.encode(at, request.getJson(at)).value(),
-                ByteString::size))
+            some(request.getJsonCount(), at -> encoder.encode(at).value(), ByteString::size))
+        .setOriginsUsed(true)
         .setSchemaId(encoder.source().id())
         .setSubject(encoder.source().subject())
         .setVersion(encoder.source().version())

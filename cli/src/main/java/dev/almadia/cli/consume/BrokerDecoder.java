@@ -17,11 +17,13 @@ final class BrokerDecoder implements Decoder {
   private static final long PAUSE_MS = 200;
 
   private final SchemaClient schemas;
+  private final String message;
   private final Console console;
 
   /** Fails at once if the brokers cannot decode, before a group commits anything. */
-  BrokerDecoder(SchemaClient schemas, Console console) {
+  BrokerDecoder(SchemaClient schemas, String message, Console console) {
     this.schemas = schemas;
+    this.message = message;
     this.console = console;
     var unused = schemas.decode("", List.of());
   }
@@ -31,7 +33,7 @@ final class BrokerDecoder implements Decoder {
     long startNanos = System.nanoTime();
     for (boolean isFirst = true; ; isFirst = false) {
       try {
-        return schemas.decode(topic, records);
+        return schemas.decode(topic, records, message);
       } catch (AlmadiaException e) {
         if (!e.isTransient() || System.nanoTime() - startNanos > OUTAGE_MAX.toNanos()) {
           throw e;

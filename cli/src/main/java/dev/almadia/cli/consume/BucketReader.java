@@ -19,6 +19,7 @@ import dev.almadia.internal.v1.CatalogTopic;
 import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStoreException;
 import dev.almadia.storage.objects.StoreAddress;
+import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Filter;
 import dev.almadia.v1.Record;
@@ -65,7 +66,7 @@ final class BucketReader {
       SavedCluster cluster = SavedCluster.read(store, "source", clusterId, number, null);
       Source found = new Source(store, cluster, cluster.topic(store, source.substring(slash + 1)));
       List<Integer> numbers = found.numbersOf(partitions);
-      sink.offerDecoder(() -> found.decoder(sink));
+      sink.offerDecoder(message -> found.decoder(sink, message));
       return found.read(numbers, range, filter, sink);
     } catch (BrokerException e) {
       throw new CliException(
@@ -90,7 +91,7 @@ final class BucketReader {
     }
 
     /** Decodes with the registry that the cluster has saved. */
-    Decoder decoder(RecordSink sink) {
+    Decoder decoder(RecordSink sink, String message) {
       if (!cluster.newestCatalog().hasRegistry()) {
         sink.say("almadia: the store has no schema registry of this cluster");
       }
@@ -98,7 +99,7 @@ final class BucketReader {
           new RecordDecoder(
               RegistryObjects.read(store, cluster, problem -> sink.say("almadia: " + problem)),
               new ParsedSchemas(ParsedSchemas.CACHE_BYTES),
-              name(),
+              DecodeRequest.newBuilder().setTopic(name()).setMessageName(message).build(),
               topic.getTopic().getConfig());
       return (unused, records) -> records.stream().map(decoder::decode).toList();
     }

@@ -19,7 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -178,7 +178,7 @@ public final class ConsumeCommand extends ClientCommand {
 
   private Lines linesOf(AlmadiaClient client) {
     Lines lines = new Lines();
-    lines.offerDecoder(() -> new BrokerDecoder(client.schemas(), console));
+    lines.offerDecoder(message -> new BrokerDecoder(client.schemas(), message, console));
     return lines;
   }
 
@@ -186,9 +186,9 @@ public final class ConsumeCommand extends ClientCommand {
     private final RecordOutput output = new RecordOutput(console, form);
 
     @Override
-    public void offerDecoder(Supplier<Decoder> decoder) {
+    public void offerDecoder(Function<String, Decoder> forMessage) {
       if (printer.decodes()) {
-        output.decodeWith(decoder.get());
+        output.decodeWith(forMessage.apply(printer.message()));
       }
     }
 

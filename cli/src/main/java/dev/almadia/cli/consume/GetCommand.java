@@ -59,6 +59,12 @@ public final class GetCommand extends ClientCommand {
   private int keyVersion;
 
   @Option(
+      names = "--key-message",
+      paramLabel = "NAME",
+      description = "With --encode-key: the key's Protobuf message (default: the file's first)")
+  private String keyMessage = "";
+
+  @Option(
       names = {"-p", "--partition"},
       paramLabel = "N",
       description = "Look in this partition (default: the one that the key's hash selects)")
@@ -74,6 +80,9 @@ public final class GetCommand extends ClientCommand {
           encodesKey
               ? "--base64 and --encode-key exclude each other"
               : "--key-schema-version needs --encode-key");
+    }
+    if (!encodesKey && !keyMessage.isEmpty()) {
+      throw CliException.usage("--key-message needs --encode-key");
     }
     GetLatestRequest.Builder request =
         GetLatestRequest.newBuilder().setTopic(topic).setKey(keyBytes());
@@ -92,7 +101,8 @@ public final class GetCommand extends ClientCommand {
               .orElseThrow(() -> notFound(client, encoded));
       RecordOutput output = new RecordOutput(console, form);
       if (printer.decodes()) {
-        output.decodeWith(client.schemas()::decode);
+        output.decodeWith(
+            (name, records) -> client.schemas().decode(name, records, printer.message()));
       }
       output.write(topic, found);
       boolean unused = output.flush();
@@ -112,7 +122,7 @@ public final class GetCommand extends ClientCommand {
   private EncodeResponse encodeKey(AlmadiaClient client) {
     EncodeRequest.Builder json =
         EncodeRequest.newBuilder().setTopic(topic).setIsKey(true).setVersion(keyVersion);
-    return client.schemas().encode(json.addJson(key).build());
+    return client.schemas().encode(json.setMessageName(keyMessage).addJson(key).build());
   }
 
   private CliException notFound(AlmadiaClient client, @Nullable EncodeResponse encoded) {

@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The format strings of {@code consume -f}: {@code %t} topic, {@code %p} partition, {@code %o}
  * offset, {@code %T} time in milliseconds, {@code %k} key, {@code %v} value, {@code %h} headers,
- * {@code %%} a percent sign; after k and v {@code {hex}}, {@code {base64}} or {@code {json}}; the
- * escapes of C. Immutable.
+ * {@code %m} the Protobuf message of a decoded value, {@code %%} a percent sign; after k and v
+ * {@code {hex}}, {@code {base64}} or {@code {json}}; the escapes of C. Immutable.
  */
 final class RecordFormat {
-  private static final String LETTERS = "tpoTkvh";
+  private static final String LETTERS = "tpoTkvhm";
 
   private final List<Part> parts;
 
@@ -99,7 +99,7 @@ final class RecordFormat {
   private static int letter(String format, int i, List<Part> parts) {
     if (i >= format.length() || LETTERS.indexOf(format.charAt(i)) < 0) {
       String found = i < format.length() ? "%" + format.charAt(i) : "% at the end";
-      throw bad(format, "unknown " + found + "; there are %t %p %o %T %k %v %h %%");
+      throw bad(format, "unknown " + found + "; there are %t %p %o %T %k %v %h %m %%");
     }
     char letter = format.charAt(i);
     int next = i + 1;
@@ -124,6 +124,7 @@ final class RecordFormat {
       case 'p' -> (topic, read, decoded, out) -> text(String.valueOf(read.partition()), out);
       case 'o' -> (topic, read, decoded, out) -> text(String.valueOf(read.offset()), out);
       case 'T' -> (topic, read, decoded, out) -> text(String.valueOf(read.timestampMs()), out);
+      case 'm' -> (topic, read, decoded, out) -> text(decoded.getValue().getMessageName(), out);
       case 'k' ->
           (topic, read, decoded, out) ->
               content(

@@ -4,6 +4,7 @@ package dev.almadia.cli.consume;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.text.Json;
@@ -27,7 +28,7 @@ final class RecordPrinter {
       names = {"-f", "--format"},
       paramLabel = "FORMAT",
       description =
-          "%%t topic, %%p partition, %%o offset, %%T time (ms), %%k key, %%v value, %%h headers;"
+          "%%t topic, %%p partition, %%o offset, %%T time (ms), %%k key, %%v value, %%h headers, %%m decoded Protobuf message;"
               + " %%k and %%v also with {hex}, {base64}, {json}; \\n, \\t and so on")
   private @Nullable String format;
 
@@ -37,12 +38,26 @@ final class RecordPrinter {
           "Show keys and values that name a schema as JSON. One that cannot be decoded stays as it is, and is reported")
   private boolean decodes;
 
+  @Option(
+      names = "--message",
+      paramLabel = "NAME",
+      description =
+          "With --decode: how to read an ambiguous record, such as its Protobuf message; its error names the choices")
+  private String message = "";
+
   boolean decodes() {
     return decodes;
   }
 
+  String message() {
+    return message;
+  }
+
   /** Checks the format, and returns it. */
   RecordOutput.Form form(GlobalOptions global) {
+    if (!decodes && !message.isEmpty()) {
+      throw CliException.usage("--message needs --decode");
+    }
     if (format != null) {
       return RecordFormat.parse(format)::format;
     }
@@ -60,8 +75,13 @@ final class RecordPrinter {
     Supplier<String> line =
         () -> isPlain ? Json.compact(plain) : DecodedJson.line(plain, read.record(), decoded);
     Supplier<Optional<JsonElement>> tree =
-        () -> Optional.ofNullable(isPlain ? plain : RecordJson.strict(line.get()));
+        () ->
+            Optional.ofNullable(isPlain ? plain : RecordJson.strict(line.get()))
+                .filter(
+                    json ->
+                        isPlain || StandardCharsets.UTF_8.newEncoder().canEncode(json.toString()));
     // A document that is too deep for a tree stays one line, which is YAML too.
+    // So does one with half a surrogate pair, whose escape a tree would lose.
     String text =
         switch (form) {
           case json -> tree.get().map(Json::pretty).orElseGet(line) + "\n";

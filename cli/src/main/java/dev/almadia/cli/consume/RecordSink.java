@@ -2,7 +2,7 @@
 package dev.almadia.cli.consume;
 
 import dev.almadia.client.ReadRecord;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /** Receives the records that {@code consume} reads. One thread. */
 interface RecordSink {
@@ -17,7 +17,7 @@ interface RecordSink {
   }
 
   /** Comes before the first record. The sink takes the decoder only if the user wants JSON. */
-  void offerDecoder(Supplier<Decoder> decoder);
+  void offerDecoder(Function<String, Decoder> forMessage);
 
   /** Writes out what is buffered; false if nobody reads it any more. */
   boolean flush();

@@ -28,13 +28,15 @@ final class EncodeOptions {
       names = "--schema-version",
       paramLabel = "N",
       converter = Numbers.Version.class,
-      description = "With --encode: the subject's version (default: the latest at the start)")
+      description =
+          "With --encode: the subject's version (default: that of a decoded line, or the latest at the start)")
   private int version;
 
   @Option(
       names = "--message",
       paramLabel = "NAME",
-      description = "With --encode: the Protobuf message (default: the file's first)")
+      description =
+          "With --encode: the Protobuf message (default: that of a decoded line, or the file's first)")
   private String message = "";
 
   @Option(names = "--encode-key", description = "Keys are JSON: as --encode, with TOPIC-key")

@@ -8,7 +8,9 @@ import dev.almadia.cli.input.InputSchema;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.SchemaClient;
 import dev.almadia.codec.text.BadInputException;
+import dev.almadia.codec.text.Documents;
 import dev.almadia.codec.text.RecordInput;
+import dev.almadia.v1.DocumentOrigin;
 import dev.almadia.v1.EncodeRequest;
 import dev.almadia.v1.EncodeResponse;
 import dev.almadia.v1.Record;
@@ -39,8 +41,9 @@ final class EncodedInput implements RecordInput, AutoCloseable {
    * Keys or values.
    *
    * @param request names their version, and has no documents
+   * @param schemaId of that version; 0 if only decoded keys are encoded, which name their own
    */
-  private record Part(EncodeRequest request, int schemaId) {
+  private record Part(EncodeRequest request, int schemaId, boolean isVersionNamed) {
     String field() {
       return request.getIsKey() ? "key" : "value";
     }
@@ -49,22 +52,21 @@ final class EncodedInput implements RecordInput, AutoCloseable {
     @Nullable ByteString jsonOf(InputThread.Read read) {
       Record record = read.item().record();
       boolean isSet = request.getIsKey() ? record.hasKey() : record.hasValue();
-      if (!isSet || read.binary().contains(field())) {
+      if (!isSet || !read.documents().containsKey(field())) {
         return null;
       }
       return request.getIsKey() ? record.getKey() : record.getValue();
     }
 
-    /** A copied record may have a header with its old schema, which readers would prefer. */
+    DocumentOrigin originOf(InputThread.Read read) {
+      return read.documents().getOrDefault(field(), Documents.NEW);
+    }
+
     InputThread.Read with(InputThread.Read read, ByteString data) {
       Item item = read.item();
-      String header = "__" + field() + "_schema_id";
-      Record.Builder record = item.record().toBuilder().clearHeaders();
-      item.record().getHeadersList().stream()
-          .filter(one -> !one.getKey().equals(header))
-          .forEach(record::addHeaders);
-      record = request.getIsKey() ? record.setKey(data) : record.setValue(data);
-      return new InputThread.Read(item.with(record.build(), item.partition()), read.binary());
+      Record.Builder record = item.record().toBuilder();
+      Documents.store(record, request.getIsKey(), data, originOf(read));
+      return new InputThread.Read(item.with(record.build(), item.partition()), read.documents());
     }
   }
 
@@ -87,12 +89,20 @@ final class EncodedInput implements RecordInput, AutoCloseable {
     for (EncodeRequest request : wanted) {
       EncodeResponse found = schemas.encode(request);
       Part part =
-          new Part(request.toBuilder().setVersion(found.getVersion()).build(), found.getSchemaId());
+          new Part(
+              request.toBuilder().setVersion(found.getVersion()).build(),
+              found.getSchemaId(),
+              request.getVersion() != 0);
       parts.add(part);
       types.put(
           part.field(), new RegisteredSchema(schemas, part.schemaId(), request.getMessageName()));
     }
-    this.ahead = InputThread.start(source.apply(types));
+    if (!types.containsKey("key")) {
+      EncodeRequest keys =
+          EncodeRequest.newBuilder().setTopic(wanted.get(0).getTopic()).setIsKey(true).build();
+      parts.add(new Part(keys, 0, false));
+    }
+    this.ahead = InputThread.start(source.apply(types), types.keySet());
   }
 
   @Override
@@ -100,7 +110,7 @@ final class EncodedInput implements RecordInput, AutoCloseable {
     if (ready.isEmpty() && failure == null) {
       List<InputThread.Read> reads =
           ahead.take().stream()
-              .map(read -> new InputThread.Read(withKey.apply(read.item()), read.binary()))
+              .map(read -> new InputThread.Read(withKey.apply(read.item()), read.documents()))
               .toList();
       for (Part part : parts) {
         reads = encoded(reads, part);
@@ -123,7 +133,7 @@ final class EncodedInput implements RecordInput, AutoCloseable {
         return endAt(at, reads, part, notText(reads.get(at).item(), part));
       }
       if (json != null) {
-        request.addJsonBytes(json);
+        Documents.add(request, json, part.originOf(reads.get(at)), part.isVersionNamed());
         positions.add(at);
       }
     }
@@ -138,7 +148,7 @@ final class EncodedInput implements RecordInput, AutoCloseable {
       int at = positions.get(position.matches("[0-9]{1,9}") ? Integer.parseInt(position) : 0);
       return endAt(at, reads, part, failureOf(reads.get(at).item(), part, e));
     }
-    if (answer.getSchemaId() != part.schemaId()) {
+    if (part.schemaId() != 0 && answer.getSchemaId() != part.schemaId()) {
       String line = "line " + reads.get(0).item().number();
       return endAt(
           0,

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import dev.almadia.codec.text.Documents;
 import dev.almadia.codec.text.JsonRecords;
 import dev.almadia.codec.text.RecordInput;
+import dev.almadia.v1.DocumentOrigin;
 import dev.almadia.v1.Record;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +24,7 @@ final class InputThread implements AutoCloseable {
   private static final int BYTES_MAX = 1 << 20;
 
   private final RecordInput source;
+  private final Set<String> fields;
   private List<Read> waiting = new ArrayList<>();
   private long waitingBytes;
   private boolean isAtEnd;
@@ -30,16 +34,18 @@ final class InputThread implements AutoCloseable {
   /**
    * A record of the input.
    *
-   * @param binary its fields, key or value, that were given as base64
+   * @param documents its fields, key or value, that are JSON to encode, with their origins
    */
-  record Read(RecordInput.Item item, Set<String> binary) {}
+  record Read(RecordInput.Item item, Map<String, DocumentOrigin> documents) {}
 
-  private InputThread(RecordInput source) {
+  private InputThread(RecordInput source, Set<String> fields) {
     this.source = source;
+    this.fields = fields;
   }
 
-  static InputThread start(RecordInput source) {
-    InputThread ahead = new InputThread(source);
+  /** The fields are those of key and value that the user wants encoded. */
+  static InputThread start(RecordInput source, Set<String> fields) {
+    InputThread ahead = new InputThread(source, fields);
     // A read of standard input cannot be interrupted.
     Thread thread = new Thread(ahead::readAll, "almadia-input");
     thread.setDaemon(true);
@@ -50,7 +56,7 @@ final class InputThread implements AutoCloseable {
   private void readAll() {
     try {
       RecordInput.Item item = source.next();
-      while (item != null && maybeAdd(new Read(item, binaryFields(item.record())))) {
+      while (item != null && maybeAdd(new Read(item, documentsOf(item.record())))) {
         item = source.next();
       }
       end(null);
@@ -59,13 +65,15 @@ final class InputThread implements AutoCloseable {
     }
   }
 
-  private Set<String> binaryFields(Record record) {
-    if (!(source instanceof JsonRecords json)) {
-      return Set.of();
+  private Map<String, DocumentOrigin> documentsOf(Record record) {
+    Map<String, DocumentOrigin> documents = new HashMap<>();
+    fields.forEach(field -> documents.put(field, Documents.NEW));
+    if (source instanceof JsonRecords json) {
+      // A record without a key may still get that of the command line.
+      documents.keySet().removeIf(field -> field.equals("value") || record.hasKey());
+      documents.putAll(json.documentsRead());
     }
-    Set<String> fields = new HashSet<>(record.hasKey() ? Set.of("key", "value") : Set.of("value"));
-    fields.removeAll(json.documentsRead());
-    return fields;
+    return documents;
   }
 
   private synchronized boolean maybeAdd(Read read) throws InterruptedException {
@@ -74,6 +82,8 @@ final class InputThread implements AutoCloseable {
     }
     waiting.add(read);
     waitingBytes += read.item().record().getSerializedSize();
+    waitingBytes +=
+        read.documents().values().stream().mapToLong(DocumentOrigin::getSerializedSize).sum();
     notifyAll();
     return !isClosed;
   }

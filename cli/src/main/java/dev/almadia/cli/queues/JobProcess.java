@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.cli.text.Json;
 import dev.almadia.client.Job;
 import dev.almadia.codec.text.RecordJson;
+import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.Record;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -32,11 +33,14 @@ final class JobProcess {
   private final ErrorTail errors;
 
   /** Starts the command, which writes to this process's standard output and error. */
-  JobProcess(List<String> command, String group, Job job, ByteString input) throws IOException {
+  JobProcess(List<String> command, String group, Job job, DecodedData decoded) throws IOException {
+    ByteString input =
+        decoded.getJson().isEmpty() ? job.record().getValue() : decoded.getJsonBytes();
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.INHERIT);
     builder.environment().keySet().removeIf(name -> name.startsWith(PREFIX));
-    variables(group, job).forEach((name, value) -> builder.environment().put(PREFIX + name, value));
+    variables(group, job, decoded)
+        .forEach((name, value) -> builder.environment().put(PREFIX + name, value));
     process = builder.start();
     errors = new ErrorTail(process.getErrorStream());
     // A write to a full pipe cannot be interrupted.
@@ -45,7 +49,7 @@ final class JobProcess {
     feeder.start();
   }
 
-  private static Map<String, String> variables(String group, Job job) {
+  private static Map<String, String> variables(String group, Job job, DecodedData decoded) {
     Record record = job.record();
     JsonObject json =
         RecordJson.of(
@@ -64,6 +68,9 @@ final class JobProcess {
     }
     if (!record.getRecordId().isEmpty()) {
       putBytes(variables, "RECORD_ID", record.getRecordId());
+    }
+    if (!decoded.getMessageName().isEmpty()) {
+      variables.put("MESSAGE_NAME", decoded.getMessageName());
     }
     if (job.isLastDelivery()) {
       variables.put("LAST_DELIVERY", "1");

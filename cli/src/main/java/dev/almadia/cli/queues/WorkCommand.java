@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.queues;
 
-import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Errors;
@@ -48,7 +47,7 @@ import picocli.CommandLine.Spec;
     description = {
       "Run a command for each record of a queue, without a shell.",
       "Exit code 0 accepts the record, 65 rejects it, and any other releases it for a later delivery. The end of its standard error becomes the job's error. The lease is renewed while the command runs, and a last delivery runs alone.",
-      "The command gets the value on standard input, and these variables after the prefix ALMADIA_JOB_: GROUP, TOPIC, PARTITION, OFFSET, TIMESTAMP, DELIVERY (from 1), HEADERS (JSON), KEY and RECORD_ID. The last two end in _BASE64 if they are not text. NO_VALUE is 1 for a record without a value, and LAST_DELIVERY if another failure makes it dead. OMITTED names those that were left out for exceeding 64 KiB.",
+      "The command gets the value on standard input, and these variables after the prefix ALMADIA_JOB_: GROUP, TOPIC, PARTITION, OFFSET, TIMESTAMP, DELIVERY (from 1), HEADERS (JSON), KEY and RECORD_ID. The last two end in _BASE64 if they are not text. NO_VALUE is 1 for a record without a value, and LAST_DELIVERY if another failure makes it dead. MESSAGE_NAME is the Protobuf message of a decoded value. OMITTED names those that were left out for exceeding 64 KiB.",
       "After Ctrl-C or SIGTERM no command starts, and the running ones get --grace. A terminal sends Ctrl-C to them too. If one is cut short, its record returns and the delivery does not count."
     },
     footer = {
@@ -134,6 +133,13 @@ final class WorkCommand extends ClientCommand {
           "Give the command a value that names a schema as JSON; one that cannot be decoded is rejected")
   private boolean decodes;
 
+  @Option(
+      names = "--message",
+      paramLabel = "NAME",
+      description =
+          "With --decode: how to read an ambiguous record, such as its Protobuf message; its error names the choices")
+  private String message = "";
+
   @Spec private CommandSpec spec;
 
   private final Tally<Result> tally = new Tally<>(Result.class);
@@ -179,6 +185,9 @@ final class WorkCommand extends ClientCommand {
       throw CliException.usage(
           "put -- before the command: almadia queues work GROUP TOPIC -- COMMAND");
     }
+    if (!decodes && !message.isEmpty()) {
+      throw CliException.usage("--message needs --decode");
+    }
     if (parallel < 1 || parallel > 1_000) {
       throw CliException.usage("--parallel must be from 1 to 1000");
     }
@@ -212,10 +221,10 @@ final class WorkCommand extends ClientCommand {
   }
 
   /** The value for the command; null if the job is settled without it. */
-  private @Nullable ByteString decoded(Job job, SchemaClient schemas) {
+  private @Nullable DecodedData decoded(Job job, SchemaClient schemas) {
     DecodedData value;
     try {
-      value = schemas.decode(topic, List.of(job.record())).get(0).getValue();
+      value = schemas.decode(topic, List.of(job.record()), message).get(0).getValue();
     } catch (AlmadiaException e) {
       if (!e.isTransient()) {
         throw e;
@@ -229,17 +238,17 @@ final class WorkCommand extends ClientCommand {
       say("rejecting " + job + ": " + Errors.oneLine(value.getError()));
       return null;
     }
-    return value.getJson().isEmpty() ? job.record().getValue() : value.getJsonBytes();
+    return value;
   }
 
   private void handle(Job job, SchemaClient schemas) throws InterruptedException {
-    ByteString input = decodes ? decoded(job, schemas) : job.record().getValue();
-    if (input == null) {
+    DecodedData value = decodes ? decoded(job, schemas) : DecodedData.getDefaultInstance();
+    if (value == null) {
       return;
     }
     JobProcess process;
     try {
-      process = new JobProcess(command, group, job, input);
+      process = new JobProcess(command, group, job, value);
     } catch (IOException e) {
       startFailure.set(e);
       worker.join().stop();

@@ -16,9 +16,11 @@ import java.io.OutputStream;
 import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
 import java.io.PrintStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -344,6 +346,52 @@ class SchemasCommandTest {
 
     assertThat(read("nulls", "-f %k{hex}=%v{hex},"))
         .isEqualTo("00=00%08x00,=,".formatted(id).repeat(3));
+  }
+
+  @Test
+  void aCopyKeepsItsMessageItsVersionAndItsNumbers() {
+    run("topics create kept --partitions 1 -r 1 --config compaction=on").succeeds();
+    CLUSTER.run("schemas register --type protobuf kept-key", PROTO).succeeds();
+    CLUSTER.run("schemas register --type json kept-value", "{}").succeeds();
+    String numbers = "{\"n\":[9007199254740993,-0.0,-0,0.12345678901234567890123,1E400]}";
+    CLUSTER.run("produce kept --encode --encode-key --key-message B -k {}", numbers).succeeds();
+    CLUSTER.run("schemas register --type protobuf kept-key", PROTO + "message C {}").succeeds();
+    String get = "get kept {} --encode-key --key-message B --key-schema-version 1 ";
+    String stored = run(get + "-f %k{hex}=%v{hex}").succeeds().out();
+
+    for (String format : List.of("jsonl", "json")) {
+      CLUSTER
+          .run("produce kept --from-json --encode", run(get + "--decode -o " + format).out())
+          .succeeds();
+    }
+
+    assertThat(run(get + "-f %o:%k{hex}=%v{hex}").out()).isEqualTo("2:" + stored);
+    assertThat(run(get + "--decode -f %v").out()).isEqualTo(numbers);
+  }
+
+  @Test
+  void theOptionMessageSettlesAnAmbiguousRecord() {
+    run("topics create either --partitions 1 -r 1").succeeds();
+    run("queues create either --topic either").succeeds();
+    String file =
+        "syntax='proto3'; message A { map<int32,int32> m = 1; message B {} message C {} }";
+    CLUSTER.run("schemas register --type protobuf either-value", file).succeeds();
+    byte[] prefix = CLUSTER.client().schemas().encode("either", List.of("{}")).get(0).toByteArray();
+    byte[] value = ByteBuffer.allocate(8).put(prefix, 0, 5).put(new byte[] {4, 0, 2}).array();
+    CLUSTER
+        .run(
+            "produce either --from-json",
+            "{\"valueBase64\":\"" + Base64.getEncoder().encodeToString(value) + "\"}")
+        .succeeds();
+
+    assertThat(read("either", "--decode --message A.B -f %m")).isEqualTo("A.B");
+    assertThat(read("either", "--decode --message A.C -f %m")).isEqualTo("A.C");
+    run("consume either --message A.B").refuses(ExitCode.USAGE, "needs --decode");
+    String work =
+        "queues work either either --decode --message A.C --until-empty -o jsonl --server "
+            + CLUSTER.servers()
+            + " -- sh -c test\t$ALMADIA_JOB_MESSAGE_NAME\t=\tA.C||exit\t65";
+    assertThat(new Cli().plain(work.split(" ")).succeeds().out()).contains("\"accepted\":1");
   }
 
   @Test

@@ -17,14 +17,16 @@ record NewerService(String feature, String what) {
       if (e.code() != Status.Code.UNIMPLEMENTED || !e.reason().isEmpty()) {
         throw e;
       }
-      Failure failure =
-          Failure.newBuilder()
-              .setCode(e.code().value())
-              .setReason(Reasons.name(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED))
-              .setMessage("The server has no " + what + ": it needs version 0.4.0 or later")
-              .putMetadata("feature", feature)
-              .build();
-      throw AlmadiaException.ofPart(failure, e.outcome(), e.operation(), e.where());
+      throw AlmadiaException.ofPart(lacking("0.4.0"), e.outcome(), e.operation(), e.where());
     }
+  }
+
+  Failure lacking(String version) {
+    return Failure.newBuilder()
+        .setCode(Status.Code.UNIMPLEMENTED.value())
+        .setReason(Reasons.name(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED))
+        .setMessage("The server has no " + what + ": it needs version " + version + " or later")
+        .putMetadata("feature", feature)
+        .build();
   }
 }

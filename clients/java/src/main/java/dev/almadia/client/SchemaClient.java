@@ -9,6 +9,7 @@ import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.DeleteSchemaRequest;
 import dev.almadia.v1.DeleteSchemaResponse;
+import dev.almadia.v1.DocumentOrigin;
 import dev.almadia.v1.EncodeRequest;
 import dev.almadia.v1.EncodeResponse;
 import dev.almadia.v1.GetSchemaRequest;
@@ -53,6 +54,9 @@ public final class SchemaClient {
 
   private static final NewerService SERVICE = new NewerService("schemas", "schema registry");
 
+  private static final NewerService ORIGINS =
+      new NewerService("schemas", "encoding of decoded records");
+
   private final UnaryCalls calls;
   private final Duration timeout;
 
@@ -71,7 +75,8 @@ public final class SchemaClient {
   }
 
   /**
-   * Turns any number of JSON documents into keys or values, all with the same version.
+   * Turns any number of JSON documents into keys or values, all with the same version, unless they
+   * have origins.
    *
    * @return data for every document
    * @throws AlmadiaException SCHEMA_MISMATCH if a document does not match; the metadata {@code
@@ -81,15 +86,32 @@ public final class SchemaClient {
     EncodeRequest.Builder part = request.toBuilder();
     EncodeResponse.Builder whole = EncodeResponse.newBuilder();
     int count = request.getJsonCount();
+    List<DocumentOrigin> origins = request.getOrigins().getItemsList();
     do {
       int from = whole.getDataCount();
-      int to = endOfPart(from, count, i -> request.getJsonBytes(i).size());
+      int to =
+          endOfPart(
+              from,
+              count,
+              i ->
+                  request.getJsonBytes(i).size()
+                      + (i < origins.size() ? origins.get(i).getSerializedSize() : 0));
       part.clearJson().addAllJson(request.getJsonList().subList(from, to));
+      List<DocumentOrigin> own =
+          origins.subList(Math.min(from, origins.size()), Math.min(to, origins.size()));
+      if (request.hasOrigins()) {
+        part.getOriginsBuilder().clearItems().addAllItems(own);
+      }
       EncodeResponse answer;
       try {
         answer = read(SchemaServiceGrpc.getEncodeMethod(), part.build());
       } catch (AlmadiaException e) {
         throw from == 0 ? e : e.withRecordMovedBy(from);
+      }
+      // A broker before 0.5.0 has used the request's schema and message for all.
+      if (!answer.getOriginsUsed()
+          && own.stream().anyMatch(one -> isChanged(one, answer, request.getIsKey()))) {
+        throw AlmadiaException.ofPart(ORIGINS.lacking("0.5.0"), Outcome.NOT_APPLIED, "Encode", "");
       }
       checkProgress("Encode", answer.getDataCount(), to - from);
       whole.mergeFrom(answer);
@@ -99,6 +121,28 @@ public final class SchemaClient {
     return whole.build();
   }
 
+  private static boolean isChanged(DocumentOrigin origin, EncodeResponse answer, boolean isKey) {
+    return !origin.getMessageName().isEmpty()
+        || (isKey && origin.getSchemaId() != 0 && origin.getSchemaId() != answer.getSchemaId());
+  }
+
+  /**
+   * Turns decoded values into values for a topic. Each keeps its Protobuf message, and its schema
+   * if the topic's subject has that.
+   */
+  public List<ByteString> encodeDecoded(String topic, List<DecodedData> values) {
+    EncodeRequest.Builder request = EncodeRequest.newBuilder().setTopic(topic);
+    for (DecodedData value : values) {
+      request
+          .addJson(value.getJson())
+          .getOriginsBuilder()
+          .addItemsBuilder()
+          .setSchemaId(value.getSchemaId())
+          .setMessageName(value.getMessageName());
+    }
+    return encode(request.build()).getDataList();
+  }
+
   /**
    * Turns the keys and values of any number of records into JSON.
    *
@@ -106,18 +150,31 @@ public final class SchemaClient {
    *     and one that names no schema is not set
    */
   public List<DecodedRecord> decode(String topic, List<Record> records) {
+    return decode(topic, records, "");
+  }
+
+  /**
+   * As {@link #decode(String, List)}, with the Protobuf message of records that can be either of
+   * two.
+   */
+  public List<DecodedRecord> decode(String topic, List<Record> records, String messageName) {
     List<Record> all = List.copyOf(records);
     List<DecodedRecord> decoded = new ArrayList<>();
     do {
       int from = decoded.size();
       int to = endOfPart(from, all.size(), i -> all.get(i).getSerializedSize());
-      decoded.addAll(decodePart(topic, all.subList(from, to)));
+      decoded.addAll(decodePart(topic, all.subList(from, to), messageName));
     } while (decoded.size() < all.size());
     return List.copyOf(decoded);
   }
 
-  private List<DecodedRecord> decodePart(String topic, List<Record> part) {
-    DecodeRequest request = DecodeRequest.newBuilder().setTopic(topic).addAllRecords(part).build();
+  private List<DecodedRecord> decodePart(String topic, List<Record> part, String messageName) {
+    DecodeRequest request =
+        DecodeRequest.newBuilder()
+            .setTopic(topic)
+            .setMessageName(messageName)
+            .addAllRecords(part)
+            .build();
     try {
       List<DecodedRecord> decoded =
           read(SchemaServiceGrpc.getDecodeMethod(), request).getRecordsList();

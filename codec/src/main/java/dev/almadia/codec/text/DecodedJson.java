@@ -48,16 +48,27 @@ public final class DecodedJson {
   private static String fields(
       String name, ByteString bytes, DecodedData data, List<String> errors) {
     boolean isKey = name.equals("key");
-    String id =
+    String origin =
         data.getSchemaId() == 0
             ? ""
             : (isKey ? ",\"keySchemaId\":" : ",\"schemaId\":") + data.getSchemaId();
     if (data.getJson().isEmpty()) {
       errors.add((isKey ? "key: " : "") + data.getError());
-      String base64 = Base64.getEncoder().encodeToString(bytes.toByteArray());
-      return "\"" + name + "Base64\":\"" + base64 + "\"" + id;
+      return "\"" + name + "Base64\":" + base64(bytes) + origin;
+    }
+    if (!data.getMessageName().isEmpty()) {
+      origin +=
+          (isKey ? ",\"keyMessageName\":" : ",\"messageName\":")
+              + new JsonPrimitive(data.getMessageName());
+    }
+    if (isKey) {
+      origin += ",\"storedKey\":" + base64(bytes);
     }
     // In JSON, a line break can only stand between tokens.
-    return "\"" + name + "\":" + data.getJson().replace('\n', ' ').replace('\r', ' ') + id;
+    return "\"" + name + "\":" + data.getJson().replace('\n', ' ').replace('\r', ' ') + origin;
+  }
+
+  private static String base64(ByteString bytes) {
+    return "\"" + Base64.getEncoder().encodeToString(bytes.toByteArray()) + "\"";
   }
 }

@@ -1,21 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.codec.text;
 
+import com.google.gson.JsonPrimitive;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.gson.stream.JsonWriter;
 import com.google.gson.stream.MalformedJsonException;
 import com.google.protobuf.ByteString;
+import dev.almadia.v1.DocumentOrigin;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -44,6 +48,12 @@ public final class JsonRecords implements RecordInput {
           "transactionId",
           "schemaId",
           "keySchemaId",
+          "messageName",
+          "keyMessageName",
+          "storedKey",
+          "lease",
+          "deliveryCount",
+          "lastDelivery",
           "decodeError");
 
   private static final String BASE64 = "Base64";
@@ -65,7 +75,7 @@ public final class JsonRecords implements RecordInput {
   private long number;
 
   private Set<String> documentFields = Set.of();
-  private final Set<String> documentsRead = new HashSet<>();
+  private final Map<String, DocumentOrigin> documentsRead = new HashMap<>();
 
   /** Reads the input of {@code produce --from-json}. */
   public JsonRecords(TextReader text) {
@@ -83,15 +93,21 @@ public final class JsonRecords implements RecordInput {
     this.json = new JsonReader(new CommentMarker(text));
   }
 
-  /** Reads these of the fields key and value as JSON documents, so a string keeps its quotes. */
+  /**
+   * Reads these of the fields key and value as JSON documents, so a string keeps its quotes. With
+   * either, a decoded key is a document too, because its text would be another key.
+   */
   public JsonRecords withDocuments(Set<String> fields) {
     documentFields = Set.copyOf(fields);
     return this;
   }
 
-  /** The fields that the last record had as documents. Base64 is none: it is encoded already. */
-  public Set<String> documentsRead() {
-    return Set.copyOf(documentsRead);
+  /**
+   * The fields that the last record had as documents, with their origins. Base64 is none: it is
+   * encoded already.
+   */
+  public Map<String, DocumentOrigin> documentsRead() {
+    return Map.copyOf(documentsRead);
   }
 
   @Override
@@ -191,11 +207,20 @@ public final class JsonRecords implements RecordInput {
             what.startsWith("use ") ? "" : " (" + what + ")"));
   }
 
+  /** What an object says about its key or value. */
+  private static final class Part {
+    final DocumentOrigin.Builder origin = DocumentOrigin.newBuilder();
+    @Nullable String text;
+    boolean isString;
+  }
+
   /** Collects the fields of one object. */
   private final class Fields {
     private final Record.Builder record = Record.newBuilder();
     private final Set<String> seen = new HashSet<>();
     private final Set<String> nulls = new HashSet<>();
+    private final Part key = new Part();
+    private final Part value = new Part();
     private @Nullable Integer partition;
     private boolean isCopy;
 
@@ -221,32 +246,46 @@ public final class JsonRecords implements RecordInput {
         }
       }
       json.endObject();
-      if (isDecodedNull("key", "keySchemaId")) {
-        record.setKey(nullDocument("key"));
+      if (key.origin.hasStored()) {
+        record.getHeadersList().stream()
+            .filter(header -> Documents.namesSchema(header, true))
+            .forEach(key.origin.getStoredBuilder()::addHeaders);
       }
-      if (isDecodedNull("value", "schemaId")) {
-        record.setValue(nullDocument("value"));
-      }
+      complete("key", key, seen.contains("keySchemaId"));
+      complete("value", value, seen.contains("schemaId"));
       Integer named = isCopy ? null : partition;
       // An object is whole with its last bracket, whatever follows.
       return new Item(record.build(), named, isCopy ? partition : null, number, false);
     }
 
-    /** A schema may allow null. Only its id tells that from a tombstone or a missing key. */
-    private boolean isDecodedNull(String field, String idField) {
-      return nulls.contains(field) && !seen.contains(field) && seen.contains(idField);
-    }
-
-    private ByteString nullDocument(String field) {
-      if (documentFields.contains(field)) {
-        documentsRead.add(field);
+    private void complete(String field, Part part, boolean isDecoded) {
+      // A schema may allow null. Only its id tells that from a tombstone or a missing key.
+      String content =
+          isDecoded && nulls.contains(field) && !seen.contains(field) ? "null" : part.text;
+      if (content == null) {
+        return;
       }
-      return ByteString.copyFromUtf8("null");
+      boolean isKey = field.equals("key");
+      boolean isDocument =
+          documentFields.contains(field) || (isKey && isDecoded && !documentFields.isEmpty());
+      ByteString bytes =
+          InputEncoding.bytes(
+              isDocument && part.isString ? new JsonPrimitive(content).toString() : content);
+      if (isDocument) {
+        documentsRead.put(field, part.origin.build());
+      }
+      if (isDecoded && !isDocument) {
+        Documents.store(record, isKey, bytes, part.origin.build());
+      } else if (isKey) {
+        record.setKey(bytes);
+      } else {
+        record.setValue(bytes);
+      }
     }
 
     /** Any other object with the field 'end' is refused, so that no event is dropped. */
     private void skipEndLine() throws IOException {
-      if (!END_SUMMARY.matcher(compact()).matches() || json.hasNext()) {
+      if (!END_SUMMARY.matcher(compact(json)).matches() || json.hasNext()) {
         known("end");
       }
       json.endObject();
@@ -254,16 +293,22 @@ public final class JsonRecords implements RecordInput {
 
     private void read(String field) throws IOException {
       switch (field) {
-        case "key" -> record.setKey(contentOrDocument(field));
+        case "key" -> readContent(key);
         case "keyBase64" -> record.setKey(base64(field));
-        case "value" -> record.setValue(contentOrDocument(field));
+        case "value" -> readContent(value);
         case "valueBase64" -> record.setValue(base64(field));
         case "recordId" -> record.setRecordId(content());
         case "recordIdBase64" -> record.setRecordId(base64(field));
         case "headers" -> headers();
         case "timestamp" -> record.setTimestampMs(timestamp());
-        case "partition" -> partition = partition();
-        case "topic", "transactionId", "schemaId", "keySchemaId", "decodeError" -> json.skipValue();
+        case "partition" -> partition = integer(field);
+        case "keySchemaId" -> key.origin.setSchemaId(integer(field));
+        case "schemaId" -> value.origin.setSchemaId(integer(field));
+        case "keyMessageName" -> key.origin.setMessageName(json.nextString());
+        case "messageName" -> value.origin.setMessageName(json.nextString());
+        case "storedKey" -> key.origin.getStoredBuilder().setKey(base64(field));
+        case "topic", "transactionId", "lease", "deliveryCount", "lastDelivery", "decodeError" ->
+            json.skipValue();
         case "offset" -> {
           isCopy = true;
           json.skipValue();
@@ -285,13 +330,13 @@ public final class JsonRecords implements RecordInput {
       }
     }
 
-    private int partition() throws IOException {
+    private int integer(String field) throws IOException {
       String text = json.nextString();
       try {
         return Integer.parseInt(text);
       } catch (NumberFormatException e) {
         throw new IllegalArgumentException(
-            "partition is not a number: '" + Excerpts.oneLine(text) + "'", e);
+            field + " is not a number: '" + Excerpts.oneLine(text) + "'", e);
       }
     }
 
@@ -373,22 +418,20 @@ public final class JsonRecords implements RecordInput {
       }
     }
 
-    private ByteString contentOrDocument(String field) throws IOException {
-      if (!documentFields.contains(field)) {
-        return content();
-      }
-      documentsRead.add(field);
-      return InputEncoding.bytes(compact());
+    private void readContent(Part part) throws IOException {
+      part.isString = json.peek() == JsonToken.STRING;
+      part.text = part.isString ? json.nextString() : compact(json);
     }
 
     /** Text as it is; anything else as its compact JSON. */
     private ByteString content() throws IOException {
-      return InputEncoding.bytes(json.peek() == JsonToken.STRING ? json.nextString() : compact());
+      return InputEncoding.bytes(
+          json.peek() == JsonToken.STRING ? json.nextString() : compact(json));
     }
   }
 
   /** The next value without spaces. All of its tokens are kept, also names that come twice. */
-  private String compact() throws IOException {
+  static String compact(JsonReader json) throws IOException {
     StringWriter compact = new StringWriter();
     JsonWriter out = new JsonWriter(compact);
     int depth = 0;

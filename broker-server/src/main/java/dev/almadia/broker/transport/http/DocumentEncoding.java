@@ -4,7 +4,9 @@ package dev.almadia.broker.transport.http;
 import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.codec.text.Documents;
 import dev.almadia.codec.text.RecordJson;
+import dev.almadia.v1.DocumentOrigin;
 import dev.almadia.v1.EncodeRequest;
 import dev.almadia.v1.EncodeResponse;
 import dev.almadia.v1.ErrorReason;
@@ -17,23 +19,25 @@ import java.util.Set;
 
 /**
  * Encodes the JSON keys or values of a request by their schema, for ?encode. Steps of the exchange.
- * All are encoded before any is stored, and all by the same version.
+ * All are encoded before any is stored, and a version that is registered meanwhile is not used.
  */
 final class DocumentEncoding {
   static final String KEY = "key";
   static final String VALUE = "value";
-  static final List<String> PARAMETERS = List.of("encode", "subject", "version", "message");
+  static final List<String> PARAMETERS =
+      List.of("encode", "subject", "version", "key-version", "message");
 
   // The bounds of one Encode call. It answers with about 3 MiB, and the rest is sent again.
   private static final int CALL_DOCUMENTS = 10_000;
   private static final int CALL_BYTES = 1 << 20;
 
   /** The line is 0 if the document is not from a line of the body. */
-  private record Document(Record.Builder record, long line) {}
+  private record Document(Record.Builder record, long line, DocumentOrigin origin) {}
 
   private final Exchange exchange;
   private final Rpcs rpcs;
   private final boolean isKey;
+  private final boolean isVersionNamed;
   private final EncodeRequest.Builder schema;
   private final List<Document> documents = new ArrayList<>();
   private int encodedCount;
@@ -46,15 +50,19 @@ final class DocumentEncoding {
     isKey = part.equals(KEY);
     schema = EncodeRequest.newBuilder().setTopic(topic).setIsKey(isKey);
     Request request = exchange.request();
-    if (!isKey || !partsOf(request).contains(VALUE)) {
+    boolean isMain = !isKey || !partsOf(request).contains(VALUE);
+    if (isMain) {
       request.text("subject").ifPresent(schema::setSubject);
       request.text("message").ifPresent(schema::setMessageName);
-      request
-          .text("version")
-          .filter(text -> !text.equals("latest"))
-          .map(text -> (int) Request.number("version", text, 1, Integer.MAX_VALUE))
-          .ifPresent(schema::setVersion);
     }
+    String name =
+        !isMain || (isKey && request.text("key-version").isPresent()) ? "key-version" : "version";
+    isVersionNamed = request.text(name).isPresent();
+    request
+        .text(name)
+        .filter(text -> !text.equals("latest"))
+        .map(text -> (int) Request.number(name, text, 1, Integer.MAX_VALUE))
+        .ifPresent(schema::setVersion);
   }
 
   /** What a request wants encoded: {@link #KEY}, {@link #VALUE}, both or nothing. */
@@ -69,7 +77,8 @@ final class DocumentEncoding {
           default -> throw HttpFailure.invalid("encode", text, "must be value, key or key,value");
         };
     for (String name : PARAMETERS.subList(1, PARAMETERS.size())) {
-      if (parts.isEmpty() && request.text(name).isPresent()) {
+      boolean isForDecode = name.equals("message") && request.flag(RecordDecoding.PARAMETER, false);
+      if (parts.isEmpty() && !isForDecode && request.text(name).isPresent()) {
         throw HttpFailure.invalid("parameter", name, "needs the parameter encode");
       }
     }
@@ -85,8 +94,8 @@ final class DocumentEncoding {
   }
 
   /** The record's key or value will be replaced by its encoding. */
-  void add(Record.Builder record, long line) {
-    documents.add(new Document(record, line));
+  void add(Record.Builder record, long line, DocumentOrigin origin) {
+    documents.add(new Document(record, line, origin));
   }
 
   /** Encodes all that was added. Then it runs the next step, unless it has failed the request. */
@@ -99,7 +108,7 @@ final class DocumentEncoding {
     long bytes = 0;
     for (Document document : documents.subList(encodedCount, documents.size())) {
       ByteString json = isKey ? document.record().getKey() : document.record().getValue();
-      bytes += json.size();
+      bytes += json.size() + document.origin().getSerializedSize();
       if (call.getJsonCount() == CALL_DOCUMENTS
           || (call.getJsonCount() > 0 && bytes > CALL_BYTES)) {
         break;
@@ -110,7 +119,7 @@ final class DocumentEncoding {
             document.line() == 0 ? json.size() + " bytes" : "in line " + document.line(),
             "must be JSON in UTF-8, because of the parameter encode");
       }
-      call.addJsonBytes(json);
+      Documents.add(call, json, document.origin(), isVersionNamed);
     }
     HttpCall.unary(
         exchange,
@@ -129,12 +138,8 @@ final class DocumentEncoding {
     exchange.checkBodySize(encodedBytes);
     exchange.hold(exchange.capacity().bodies, response.getSerializedSize());
     for (ByteString data : response.getDataList()) {
-      Record.Builder record = documents.get(encodedCount++).record();
-      if (isKey) {
-        record.setKey(data);
-      } else {
-        record.setValue(data);
-      }
+      Document document = documents.get(encodedCount++);
+      Documents.store(document.record(), isKey, data, document.origin());
     }
   }
 

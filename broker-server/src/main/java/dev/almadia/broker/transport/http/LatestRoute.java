@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.http;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.codec.text.DecodedJson;
+import dev.almadia.codec.text.Documents;
 import dev.almadia.codec.text.RecordJson;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.ErrorReason;
@@ -43,7 +44,7 @@ final class LatestRoute {
     Record.Builder record = Record.newBuilder().setKey(key);
     DocumentEncoding keys = new DocumentEncoding(exchange, rpcs, topic, DocumentEncoding.KEY);
     if (!encoded.isEmpty()) {
-      keys.add(record.setKey(DocumentEncoding.asDocument(key)), 0);
+      keys.add(record.setKey(DocumentEncoding.asDocument(key)), 0, Documents.NEW);
     }
     keys.encode(() -> find(exchange, rpcs, wanted.setKey(record.getKey()).build(), decoding));
   }

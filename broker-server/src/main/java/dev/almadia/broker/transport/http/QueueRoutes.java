@@ -100,7 +100,8 @@ final class QueueRoutes {
 
   private void receive(Rpc rpc) {
     request.allowParameters(
-        List.of("count", "wait", "partition", "worker", "busy", RecordDecoding.PARAMETER));
+        List.of(
+            "count", "wait", "partition", "worker", "busy", RecordDecoding.PARAMETER, "message"));
     RecordDecoding decoding = new RecordDecoding(exchange, rpcs, topic);
     ReceiveRequest wanted =
         ReceiveRequest.newBuilder()

@@ -9,10 +9,12 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.codec.text.BadInputException;
+import dev.almadia.codec.text.Documents;
 import dev.almadia.codec.text.InputEncoding;
 import dev.almadia.codec.text.JsonRecords;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TextReader;
+import dev.almadia.v1.DocumentOrigin;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
@@ -22,6 +24,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -42,10 +45,13 @@ final class RecordBodies {
    * A record of the body.
    *
    * @param line 0 if it is the whole body
-   * @param documents which of key and value are JSON to encode
+   * @param documents which of key and value are JSON to encode, with their origins
    */
   private record Item(
-      Record.Builder record, @Nullable Integer partition, long line, Set<String> documents) {}
+      Record.Builder record,
+      @Nullable Integer partition,
+      long line,
+      Map<String, DocumentOrigin> documents) {}
 
   private RecordBodies() {}
 
@@ -62,7 +68,8 @@ final class RecordBodies {
     String format = request.text("format").orElse(isLines ? "records" : "value");
     boolean isMany = !format.equals("value");
     Set<String> encoded = DocumentEncoding.partsOf(request);
-    Set<String> ofValues = encoded.contains(VALUE) ? Set.of(VALUE) : Set.of();
+    Map<String, DocumentOrigin> ofValues =
+        encoded.contains(VALUE) ? Map.of(VALUE, Documents.NEW) : Map.of();
     List<Item> items =
         switch (format) {
           case "value" ->
@@ -79,11 +86,14 @@ final class RecordBodies {
     DocumentEncoding values = new DocumentEncoding(exchange, rpcs, topic, VALUE);
     boolean encodesKeyParameter = encoded.contains(KEY) && request.bytes("key").isPresent();
     for (Item item : items) {
-      if (item.documents().contains(KEY) || (encodesKeyParameter && !item.record().hasKey())) {
-        keys.add(item.record(), item.record().hasKey() ? item.line() : 0);
+      if (item.documents().containsKey(KEY) || (encodesKeyParameter && !item.record().hasKey())) {
+        keys.add(
+            item.record(),
+            item.record().hasKey() ? item.line() : 0,
+            item.documents().getOrDefault(KEY, Documents.NEW));
       }
-      if (item.documents().contains(VALUE)) {
-        values.add(item.record(), item.line());
+      if (item.documents().containsKey(VALUE)) {
+        values.add(item.record(), item.line(), item.documents().get(VALUE));
       }
     }
     addParameters(exchange, items, isMany, encodesKeyParameter);
@@ -125,7 +135,7 @@ final class RecordBodies {
         exchange.capacity().bodies, (int) bytes + items.size() * RecordWrite.RESULT_BYTES);
   }
 
-  private static Item item(ByteString value, long line, Set<String> documents) {
+  private static Item item(ByteString value, long line, Map<String, DocumentOrigin> documents) {
     return new Item(Record.newBuilder().setValue(value), null, line, documents);
   }
 
@@ -141,7 +151,7 @@ final class RecordBodies {
   }
 
   /** Makes a value of each line that is not empty. */
-  private static List<Item> lines(ByteString body, Set<String> documents) {
+  private static List<Item> lines(ByteString body, Map<String, DocumentOrigin> documents) {
     List<Item> items = new ArrayList<>();
     ByteString.ByteIterator bytes = body.iterator();
     for (int at = 0, start = 0, line = 1; at <= body.size(); at++) {

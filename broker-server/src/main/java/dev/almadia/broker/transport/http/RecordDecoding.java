@@ -16,15 +16,19 @@ final class RecordDecoding {
 
   private final Exchange exchange;
   private final Rpcs rpcs;
-  private final String topic;
+  private final DecodeRequest.Builder call;
   private final boolean isWanted;
   private int heldBytes;
 
   RecordDecoding(Exchange exchange, Rpcs rpcs, String topic) {
     this.exchange = exchange;
     this.rpcs = rpcs;
-    this.topic = topic;
     isWanted = exchange.request().flag(PARAMETER, false);
+    call = DecodeRequest.newBuilder().setTopic(topic);
+    exchange.request().text("message").ifPresent(call::setMessageName);
+    if (call.hasMessageName() && !isWanted && exchange.request().text("encode").isEmpty()) {
+      throw HttpFailure.invalid("parameter", "message", "needs the parameter decode");
+    }
   }
 
   boolean isWanted() {
@@ -56,7 +60,7 @@ final class RecordDecoding {
     HttpCall.unary(
         exchange,
         rpcs.get(SchemaServiceGrpc.getDecodeMethod().getFullMethodName()),
-        DecodeRequest.newBuilder().setTopic(topic).addAllRecords(records).build().toByteString(),
+        call.clone().addAllRecords(records).build().toByteString(),
         response ->
             next.accept(JsonMessages.parse(DecodeResponse.parser(), response).getRecordsList()),
         onFailure);

@@ -33,7 +33,8 @@ final class RecordRoutes {
           "key-prefix",
           "header",
           "on-data-loss",
-          RecordDecoding.PARAMETER);
+          RecordDecoding.PARAMETER,
+          "message");
 
   private RecordRoutes() {}
 

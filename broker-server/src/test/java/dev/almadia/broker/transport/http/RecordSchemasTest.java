@@ -150,6 +150,104 @@ class RecordSchemasTest {
         .isEqualTo(column(read("GET" + records), "value"));
   }
 
+  private static Response copy(String from, String to, String query) throws IOException {
+    return call(
+        "POST" + to + "?format=records&" + query, done("GET" + from + "?decode", "").text());
+  }
+
+  private static void assertSameRecords(String first, String second) throws IOException {
+    for (String field : List.of("key", "keyBase64", "value", "valueBase64", "headers")) {
+      assertThat(column(read("GET" + second), field))
+          .as(field)
+          .isEqualTo(column(read("GET" + first), field));
+    }
+  }
+
+  /** Creates a topic whose keys and values have these versions. */
+  private static String keyed(String name, String type, String... versions) throws IOException {
+    cluster.createTopic(name, 1);
+    for (String version : versions) {
+      register(name + "-key", type, version);
+      register(name + "-value", type, version);
+    }
+    return " /v1/topics/" + name + "/records";
+  }
+
+  @Test
+  void aCopyKeepsItsMessagesOrIsRefused() throws Exception {
+    String file = "syntax='proto3'; package bank; message In { int32 n = 1; }";
+    String from = keyed("moves", "PROTOBUF", file + " message Out { int32 n = 1; }");
+    String to = keyed("moved", "PROTOBUF", file + " message Out { int32 n = 1; }");
+    done("POST" + from + "?encode", "{\"n\":1}");
+    done("POST" + from + "?encode&message=Out", "{\"n\":1}");
+    done("POST" + from + "?encode=key&message=Out&format=records", "{\"key\":{}}");
+
+    assertThat(copy(from, to, "encode&message=In").text()).contains("Line 2 ", "bank.Out, not In");
+    assertThat(copy(from, keyed("ins", "PROTOBUF", file), "encode&key-version=1").text())
+        .contains("Line 3 ", "no message");
+    rpc("QueueService/CreateQueueGroup", "{group:moves,topics:[moves]}");
+    String receive =
+        "POST /v1/topics/moves/queues/moves/receive?decode&message=In&wait=20s&count=3";
+    done("POST" + to + "?encode&format=records", done(receive, "").text());
+
+    assertSameRecords(from, to);
+  }
+
+  @Test
+  void aCopyKeepsItsVersionAndAKeyIsConvertedOnlyOnRequest() throws Exception {
+    String from = keyed("old", "AVRO", "int", "long");
+    String to = keyed("both", "AVRO", "int", "long");
+    String newer = keyed("newer", "AVRO", "long");
+    done("POST" + from + "?encode=key,value&key=1&version=1&key-version=1", "1");
+    done("POST" + from + "?encode&key=plain", "9007199254740993");
+
+    assertThat(copy(from, to, "encode").status()).isEqualTo(200);
+    assertSameRecords(from, to);
+    assertThat(copy(from, newer, "encode").text()).contains("Line 1 ", "may change its partition");
+    assertThat(copy(from, newer, "encode&key-version=latest").status()).isEqualTo(200);
+    assertThat(copy(from, to, "encode&version=2").status()).isEqualTo(200);
+    List<JsonElement> ids = column(read("GET" + to + "?decode"), "schemaId");
+    assertThat(ids.get(2)).isEqualTo(ids.get(1)).isNotEqualTo(ids.get(0));
+    done(
+        "POST" + to + "?encode&format=records",
+        "{\"value\":5000000000,\"schemaId\":" + ids.get(0) + "}");
+  }
+
+  @Test
+  void onlyAnUnchangedKeyKeepsItsBytesAndItsHeader() throws Exception {
+    String records = keyed("headed", "JSON", "{type:array}");
+    String id =
+        "_schema_id=%00%00%00%00%"
+            + "%02x".formatted(register("headed-key", "JSON", "{type:array}").getAsInt());
+    done("POST" + records + "?key=%5B1,%202%5D&header=__key" + id + "&header=__value" + id, "[]");
+    String line = read("GET" + records + "?decode").get(0).toString();
+
+    done("POST" + records + "?encode&format=records", line + line.replace("[1,2]", "[3]"));
+
+    List<JsonObject> decoded = read("GET" + records + "?decode");
+    assertThat(column(decoded, "key")).hasToString("[[1,2], [1,2], [3]]");
+    assertThat(column(decoded, "value")).containsOnly(json("[]"));
+    assertThat(read("GET" + records).get(1).get("key").getAsString()).isEqualTo("[1, 2]");
+  }
+
+  @Test
+  void theParameterMessageSettlesAnAmbiguousKeyAndItsCopyKeepsItsBytes() throws Exception {
+    String file =
+        "syntax='proto3'; message A { map<int32,int32> m = 1; message B {} message C {} }";
+    String from = keyed("either", "PROTOBUF", file);
+    String to = keyed("settled", "PROTOBUF", file);
+    String id = "%02x".formatted(register("either-key", "PROTOBUF", file).getAsInt());
+    done("POST" + from + "?encode&key=%00%00%00%00%" + id + "%04%00%02", "{}");
+
+    JsonObject line = read("GET" + from + "?decode&message=A.B").get(0);
+    done("POST" + to + "?encode&format=records", line.toString());
+
+    assertThat(line.get("keyMessageName")).isEqualTo(json("A.B"));
+    assertSameRecords(from, to);
+    assertThat(call("GET" + from + "?message=A.B", "").text())
+        .contains("needs the parameter decode");
+  }
+
   @Test
   void aMismatchNamesItsLineAndStoresNothing() throws Exception {
     String records = topic("strict", ORDER);
