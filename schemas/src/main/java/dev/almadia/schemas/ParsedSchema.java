@@ -37,6 +37,14 @@ public interface ParsedSchema {
   /** A looser SHA-256, by which a look-up also matches. It must never change either. */
   ByteString lookupIdentity();
 
+  /**
+   * Equals {@link #identity}, unless that hashes how a Protobuf option without an import is spelt.
+   * This one hashes the option's value. Brokers do not store it.
+   */
+  default ByteString normalIdentity() {
+    return identity();
+  }
+
   /** About how many bytes of heap it holds or will hold, without its references. */
   long weight();
 

@@ -51,7 +51,7 @@ final class BuiltIns {
           type("quaternion", com.google.type.QuaternionProto::getDescriptor),
           type("timeofday", com.google.type.TimeOfDayProto::getDescriptor));
 
-  private static final String META =
+  static final String META =
       """
       syntax = "proto3";
       package confluent;
@@ -71,10 +71,18 @@ final class BuiltIns {
       message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }
       """;
 
+  private static final String VARIANT =
+      """
+      syntax = "proto3";
+      package confluent.type;
+      message Variant { bytes metadata = 1; bytes value = 2; }
+      """;
+
   /** Java's client has the decimal under "type", and Node's under "types". */
   private static final Map<String, String> TEXTS =
       Map.of(
           "confluent/meta.proto", META,
+          "confluent/type/variant.proto", VARIANT,
           "confluent/type/decimal.proto", DECIMAL,
           "confluent/types/decimal.proto", DECIMAL);
 

@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a reader's file with a writer's: all their messages, and the imported ones that their
@@ -105,13 +106,21 @@ final class Compatibility {
   }
 
   private void fields(Pair pair) {
+    // A whole oneof may go, as a column that is a union does. A reader of a part would see it
+    // unset.
+    Set<@Nullable String> keptOneofs = new HashSet<>();
+    for (Field read : pair.reader().fields) {
+      Field written = pair.writer().field(read.number);
+      keptOneofs.add(read.oneof);
+      keptOneofs.add(written == null ? null : written.oneof);
+    }
     for (Field written : pair.writer().fields) {
       Field read = pair.reader().field(written.number);
       if (read != null) {
         types(read, written, pair.path());
       } else if (written.isRequired) {
         conflict(path(pair.path(), written), "the reader lacks this required field of the writer");
-      } else if (written.oneof != null) {
+      } else if (written.oneof != null && keptOneofs.contains(written.oneof)) {
         conflict(
             path(pair.path(), written),
             "the reader lacks this field of the writer's oneof " + Source.quote(written.oneof));

@@ -45,8 +45,8 @@ final class Identity {
     }
   }
 
-  /** The two hashes of {@link ParsedSchema}. */
-  record Hashes(ByteString exact, ByteString lookup) {}
+  /** The hashes of {@link ParsedSchema}. */
+  record Hashes(ByteString exact, ByteString lookup, ByteString normal) {}
 
   static Hashes of(FileDescriptorProto.Builder file, OptionReader options)
       throws InvalidSchemaException {
@@ -59,7 +59,13 @@ final class Identity {
     hash.put(declarations);
     hash.put(options.features(file));
     hash.put(0);
-    return new Hashes(exact, hash.finish());
+    ByteString lookup = hash.finish();
+    if (!options.maybeNormalize()) {
+      return new Hashes(exact, lookup, exact);
+    }
+    hash.file(file);
+    hash.options(file);
+    return new Hashes(exact, lookup, hash.finish());
   }
 
   private ByteString finish() {

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Finds a file's imports, and puts what they declare into one tree of packages. */
 final class Imports {
@@ -19,6 +20,13 @@ final class Imports {
   private static final int PACKAGE_CHARS = 511;
 
   private static final int PACKAGE_PARTS = 101;
+
+  /** Connect's converter puts Debezium's topic prefix and the table's name there unchanged. */
+  private static final Pattern PACKAGE = Pattern.compile("[\\w-]([\\w.-]*[\\w-])?");
+
+  /** The files of protoc that declare only options: see {@link ImplicitOptions}. */
+  private static final Pattern OPTIONS_FILE =
+      Pattern.compile("google/protobuf/\\w+_(features|options)\\.proto");
 
   private Imports() {}
 
@@ -34,11 +42,11 @@ final class Imports {
     for (int i = 0; i < names.size(); i++) {
       String name = names.get(i);
       ProtoFile found = references.containsKey(name) ? references.get(name) : BuiltIns.find(name);
-      if (!seen.add(name)) {
-        source.refuseIfNew(name, Source.quote(name) + " is imported twice");
-      } else if (found != null) {
+      if (found != null && seen.add(name)) {
         imports.add(new ProtoFile.Import(name, found, publicIndexes.contains(i)));
-      } else if (i < file.getDependencyCount()) {
+      } else if (found == null
+          && i < file.getDependencyCount()
+          && !OPTIONS_FILE.matcher(name).matches()) {
         // Programs do not know the files that are imported only for options.
         source.refuseIfNew(
             name,
@@ -94,11 +102,11 @@ final class Imports {
     if (packageName.length() > PACKAGE_CHARS || parts.length > PACKAGE_PARTS) {
       throw source.error(node, "a package has at most 511 characters and 101 parts");
     }
+    if (!PACKAGE.matcher(packageName).matches()) {
+      throw source.error(node, Source.quote(packageName) + " is no name of a package");
+    }
     Scope scope = root;
     for (String part : parts) {
-      if (!Lexer.isWord(part)) {
-        throw source.error(node, Source.quote(packageName) + " is no name of a package");
-      }
       if (!scope.members.containsKey(part)) {
         scope.members.put(part, new Scope(scope, scope.nameOf(part), new HashMap<>()));
       }

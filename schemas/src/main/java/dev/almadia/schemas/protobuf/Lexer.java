@@ -85,21 +85,30 @@ final class Lexer {
     return !accept("}");
   }
 
+  /** A word as Confluent's parser reads it. It may span several tokens, as {@code 2024-eu} does. */
   String word(String what) throws InvalidSchemaException {
-    if (kind != Kind.WORD) {
+    if (!isInLooseWord(charAt(start))) {
       throw expected(what);
     }
+    end = start;
+    skipLooseWord();
     String word = token();
     next();
     return word;
   }
 
-  /** Words with dots between them, and perhaps one in front. */
+  /** Words with dots between them, and perhaps in front. */
   String name(String what) throws InvalidSchemaException {
-    StringBuilder name = new StringBuilder(accept(".") ? "." : "").append(word(what));
-    while (accept(".")) {
-      name.append('.').append(word(what));
-    }
+    StringBuilder name = new StringBuilder();
+    do {
+      // The token is longer than the dot if a digit follows.
+      while (charAt(start) == '.') {
+        name.append('.');
+        end = start + 1;
+        next();
+      }
+      name.append(word(what));
+    } while (charAt(start) == '.');
     return name.toString();
   }
 
@@ -191,12 +200,17 @@ final class Lexer {
   }
 
   static boolean isWord(String text) {
-    for (int i = 0; i < text.length(); i++) {
-      if (!isLetter(text.charAt(i)) && (i == 0 || !isDigit(text.charAt(i)))) {
-        return false;
-      }
+    return isLooseWord(text) && isLetter(text.charAt(0)) && text.indexOf('-') < 0;
+  }
+
+  static boolean isLooseWord(String text) {
+    return !text.isEmpty() && text.chars().allMatch(c -> isInLooseWord((char) c));
+  }
+
+  private void skipLooseWord() {
+    while (isInLooseWord(charAt(end))) {
+      end++;
     }
-    return !text.isEmpty();
   }
 
   private void skipSpace() throws InvalidSchemaException {
@@ -219,7 +233,8 @@ final class Lexer {
     }
   }
 
-  private void scanNumber() throws InvalidSchemaException {
+  /** What only begins as a number is a word, such as the table {@code 2024_orders} in a package. */
+  private void scanNumber() {
     kind = Kind.INTEGER;
     if (isHexPrefix(end)) {
       end = digitsEnd(end + 2, 16, Integer.MAX_VALUE);
@@ -230,16 +245,14 @@ final class Lexer {
         end = digitsEnd(end + 1, 10, Integer.MAX_VALUE);
       }
       if (charAt(end) == 'e' || charAt(end) == 'E') {
-        kind = Kind.FLOAT;
         int digits = end + (charAt(end + 1) == '-' || charAt(end + 1) == '+' ? 2 : 1);
         end = digitsEnd(digits, 10, Integer.MAX_VALUE);
-        if (end == digits) {
-          throw error("the exponent has no digits");
-        }
+        kind = end == digits ? Kind.WORD : Kind.FLOAT;
       }
     }
     if (isLetter(charAt(end)) || charAt(end) == '.') {
-      throw error("the number is followed by '" + charAt(end) + "'");
+      kind = Kind.WORD;
+      skipLooseWord();
     }
   }
 
@@ -307,6 +320,10 @@ final class Lexer {
 
   private char charAt(int at) {
     return at < text.length() ? text.charAt(at) : 0;
+  }
+
+  private static boolean isInLooseWord(char c) {
+    return isLetter(c) || isDigit(c) || c == '-';
   }
 
   private static boolean isLetter(char c) {

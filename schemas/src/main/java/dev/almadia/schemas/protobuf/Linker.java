@@ -202,11 +202,7 @@ final class Linker {
       throw source.error(
           declared, "the extension " + Source.quote(declared.getName()) + " has a wrong parent");
     }
-    String jsonName = Names.json(declared.getName());
-    if (declared.hasJsonName() && !declared.getJsonName().equals(jsonName)) {
-      source.refuseIfNew(declared, "an extension cannot have a json_name");
-    }
-    declared.setJsonName(jsonName);
+    declared.setJsonName(Names.json(declared.getName()));
     Field field = new Field(declared, "[" + fullName(scope, declared.getName()) + "]", null);
     take(declared, scope, field.name, field);
     add(declared, scope, field);
@@ -246,24 +242,22 @@ final class Linker {
 
   private void take(Object declared, Scope scope, String name, Object member)
       throws InvalidSchemaException {
-    if (!Lexer.isWord(name)) {
+    if (!Lexer.isWord(name) && (source.isStrict || !Lexer.isLooseWord(name))) {
       throw source.error(declared, Source.quote(name) + " is no name");
     }
     Object other = scope.members.get(name);
     boolean isTop = scope.members == packageScope.members;
-    if (other != null) {
-      boolean isValue = member == Scope.Other.ENUM_VALUE || other == Scope.Other.ENUM_VALUE;
-      boolean isImported = isTop && !file.members.containsKey(name);
-      if (source.isStrict || !(isValue || isImported)) {
-        throw source.error(
-            declared,
-            Source.quote(scope.nameOf(name))
-                + (isImported ? " is also declared by an import" : " is declared twice")
-                + (isValue ? "; the values of an enum share the scope around it" : ""));
-      }
-      if (member == Scope.Other.ENUM_VALUE) {
-        return;
-      }
+    if (other != null && member == Scope.Other.ENUM_VALUE) {
+      return;
+    }
+    // As in Java's library, an import, an enum's value and a oneof leave their names to others.
+    boolean isFree =
+        other == null
+            || (isTop && !file.members.containsKey(name))
+            || other == Scope.Other.ENUM_VALUE
+            || (other == Scope.Other.ONEOF && member != Scope.Other.ONEOF);
+    if (!isFree) {
+      throw source.error(declared, Source.quote(scope.nameOf(name)) + " is declared twice");
     }
     scope.members.put(name, member);
     if (isTop) {

@@ -23,7 +23,11 @@ final class OptionPrinter {
 
   OptionPrinter(Linker linker) {
     this.linker = linker;
-    this.types = new KnownTypes(linker.file);
+    // All files are direct imports here, so that their options win over the implicit ones.
+    List<ProtoFile.Import> files = new ArrayList<>();
+    linker.file.closure().forEach(file -> files.add(new ProtoFile.Import("", file, false)));
+    files.addAll(ImplicitOptions.FILES);
+    this.types = new KnownTypes(new ProtoFile("", files));
   }
 
   /** Each option of a declaration as {@code name = value}. */
@@ -47,18 +51,7 @@ final class OptionPrinter {
       Payload payload = new Payload(bytes, types);
       for (Payload.Run run :
           payload.runs(OptionReader.optionsType(node), new int[] {0, bytes.length})) {
-        String name =
-            run.field().isExtension ? extensionName(run.field(), scope) : run.field().name;
-        if (name.equals("features")) {
-          // The usual spelling is one option for each feature.
-          for (Payload.Run feature : payload.runs(run.field().message(), run.ranges())) {
-            Field inner = feature.field();
-            String part = inner.isExtension ? extensionName(inner, scope) : inner.name;
-            print(payload, feature, name + "." + part + " = ", 2, lines);
-          }
-        } else {
-          print(payload, run, name + " = ", 1, lines);
-        }
+        statements(payload, run, List.of(), scope, lines);
       }
     } catch (Mismatch e) {
       if (printedChars > SchemaLimits.TEXT_BYTES) {
@@ -70,8 +63,25 @@ final class OptionPrinter {
     return lines;
   }
 
+  /** The usual spelling is one option for each feature. Identities hash that of an implicit one. */
+  private void statements(
+      Payload payload, Payload.Run run, List<String> outer, Scope scope, List<String> out)
+      throws Mismatch {
+    Field field = run.field();
+    List<String> path = new ArrayList<>(outer);
+    path.add(field.isExtension ? extensionName(field, scope) : field.name);
+    if (outer.isEmpty() ? path.contains("features") : ImplicitOptions.has(field)) {
+      for (Payload.Run inner : payload.runs(field.message(), run.ranges())) {
+        statements(payload, inner, path, scope, out);
+      }
+    } else {
+      print(payload, run, String.join(".", path) + " = ", path.size(), out);
+    }
+  }
+
   private static String extensionName(Field field, Scope scope) {
-    return (scope.find(field.fullName(), false) == field ? "(" : "(.") + field.fullName() + ")";
+    boolean isFound = scope.find(field.fullName(), false) == field || ImplicitOptions.has(field);
+    return (isFound ? "(" : "(.") + field.fullName() + ")";
   }
 
   /** Adds each value of a field, behind a prefix. */

@@ -7,8 +7,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import dev.almadia.schemas.InvalidSchemaException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Set;
 
 /** Reads the options of a linked text into its descriptor. One thread only. */
 final class OptionReader {
@@ -18,8 +20,10 @@ final class OptionReader {
   private final Linker linker;
   private final Source source;
   private final IdentityHashMap<Object, OptionValue> values = new IdentityHashMap<>();
+  private final IdentityHashMap<Object, OptionValue> implicit = new IdentityHashMap<>();
   private final IdentityHashMap<Object, ByteString> bytes = new IdentityHashMap<>();
   private final IdentityHashMap<Object, List<String>> unread = new IdentityHashMap<>();
+  private final Set<String> implicitTokens = new HashSet<>();
 
   OptionReader(Linker linker) {
     this.linker = linker;
@@ -59,20 +63,52 @@ final class OptionReader {
   }
 
   ByteString features(Object node) throws InvalidSchemaException {
-    return serialize(node, true);
+    return serialize(node, values, true);
   }
 
-  /** The tokens of each option of an old schema that could not be read. */
+  /** The tokens of each option that could not be read with the file's imports. */
   List<String> unread(Object node) {
     return unread.getOrDefault(node, List.of());
+  }
+
+  /** Moves the implicit options from {@link #unread} to {@link #bytes}, if there are any. */
+  boolean maybeNormalize() throws InvalidSchemaException {
+    for (Object node : implicit.keySet()) {
+      bytes.put(node, bytes(node).concat(serialize(node, implicit, false)));
+      unread(node).removeAll(implicitTokens);
+    }
+    return !implicit.isEmpty();
   }
 
   /** Confluent's registry stores options without looking at them, such as undeclared ones. */
   private void readOrKeep(Source.Option option, Linker.Element element)
       throws InvalidSchemaException {
-    OptionValue root =
-        values.computeIfAbsent(
-            element.node(), unused -> new OptionValue(optionsType(element.node())));
+    Message.Builder node = element.node();
+    Scope scope = element.scope();
+    boolean isImplicit =
+        option.isCustom()
+            && List.of("(", "features").contains(option.firstWord())
+            && scope.find(option.extension(), false) == null
+            && ImplicitOptions.SCOPE.find(option.extension(), false) != null;
+    if (!isImplicit && maybeRead(option, scope, root(node, values))) {
+      return;
+    }
+    StringBuilder tokens = new StringBuilder();
+    for (Lexer in = new Lexer(source, option.start()); in.start() < option.end(); in.next()) {
+      tokens.append(in.token()).append(' ');
+    }
+    unread.computeIfAbsent(node, unused -> new ArrayList<>()).add(tokens.toString());
+    if (isImplicit && maybeRead(option, ImplicitOptions.SCOPE, root(node, implicit))) {
+      implicitTokens.add(tokens.toString());
+    }
+  }
+
+  private static OptionValue root(Message.Builder node, IdentityHashMap<Object, OptionValue> all) {
+    return all.computeIfAbsent(node, unused -> new OptionValue(optionsType(node)));
+  }
+
+  private boolean maybeRead(Source.Option option, Scope scope, OptionValue root)
+      throws InvalidSchemaException {
     source.isProbing = !source.isStrict;
     try {
       Lexer in = new Lexer(source, option.start());
@@ -82,23 +118,22 @@ final class OptionReader {
       if (option.firstWord().equals("features") && linker.syntax != Syntax.EDITIONS) {
         throw in.error("only editions have features");
       }
-      new OptionParser(in, element.scope()).statement(root);
+      new OptionParser(in, scope).statement(root);
+      return true;
     } catch (InvalidSchemaException e) {
       if (source.isStrict) {
         throw e;
       }
-      StringBuilder tokens = new StringBuilder();
-      for (Lexer in = new Lexer(source, option.start()); in.start() < option.end(); in.next()) {
-        tokens.append(in.token()).append(' ');
-      }
-      unread.computeIfAbsent(element.node(), unused -> new ArrayList<>()).add(tokens.toString());
+      return false;
     } finally {
       source.isProbing = false;
     }
   }
 
-  private ByteString serialize(Object node, boolean onlyFeatures) throws InvalidSchemaException {
-    OptionValue value = values.get(node);
+  private ByteString serialize(
+      Object node, IdentityHashMap<Object, OptionValue> roots, boolean onlyFeatures)
+      throws InvalidSchemaException {
+    OptionValue value = roots.get(node);
     try {
       return value == null ? ByteString.EMPTY : value.toBytes(onlyFeatures);
     } catch (Mismatch e) {
@@ -107,11 +142,11 @@ final class OptionReader {
   }
 
   private void store(Message.Builder node) throws InvalidSchemaException {
-    ByteString serialized = serialize(node, false);
+    bytes.put(node, serialize(node, values, false));
+    ByteString serialized = bytes(node).concat(serialize(node, implicit, false));
     if (serialized.isEmpty()) {
       return;
     }
-    bytes.put(node, serialized);
     FieldDescriptor field = optionsField(node);
     try {
       node.setField(field, node.newBuilderForField(field).mergeFrom(serialized).buildPartial());

@@ -108,6 +108,11 @@ public final class ProtobufSchema implements ParsedSchema {
   }
 
   @Override
+  public ByteString normalIdentity() {
+    return compiled.hashes().normal();
+  }
+
+  @Override
   public long weight() {
     return compiled.weight();
   }

@@ -8,22 +8,18 @@ import java.util.TreeMap;
 final class Ranges {
   private final TreeMap<Integer, Integer> lastByFirst = new TreeMap<>();
 
-  /** Adds a range, and says whether it shares no number with an earlier one. */
-  boolean add(int first, int last) {
-    boolean isApart = true;
+  void add(int first, int last) {
     int from = first;
     int to = last;
     Map.Entry<Integer, Integer> near =
         lastByFirst.floorEntry((int) Math.min(to + 1L, Integer.MAX_VALUE));
     while (near != null && near.getValue() + 1L >= from) {
-      isApart &= near.getValue() < first || near.getKey() > last;
       from = Math.min(from, near.getKey());
       to = Math.max(to, near.getValue());
       lastByFirst.remove(near.getKey());
       near = lastByFirst.lowerEntry(near.getKey());
     }
     lastByFirst.put(from, to);
-    return isApart;
   }
 
   boolean contains(int number) {

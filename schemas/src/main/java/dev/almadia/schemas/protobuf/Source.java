@@ -23,9 +23,13 @@ final class Source {
   /**
    * The place of one {@code name = value}. It is read once the types are linked.
    *
-   * @param isCustom whether its name has a part in parentheses
+   * @param extension the first part of its name that is in parentheses, or empty
    */
-  record Option(int start, int end, String firstWord, boolean isCustom) {}
+  record Option(int start, int end, String firstWord, String extension) {
+    boolean isCustom() {
+      return !extension.isEmpty();
+    }
+  }
 
   final String text;
   final boolean isStrict;
@@ -76,7 +80,7 @@ final class Source {
     return expandedChars;
   }
 
-  /** Refuses a new version that protoc refuses. Other registries have stored such schemas. */
+  /** Refuses a new version that clients cannot load. Other registries have stored such schemas. */
   void refuseIfNew(Object node, String problem) throws InvalidSchemaException {
     if (isStrict) {
       throw error(node, problem);

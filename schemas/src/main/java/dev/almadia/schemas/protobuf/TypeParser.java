@@ -118,7 +118,6 @@ final class TypeParser {
 
   private void oneof(DescriptorProto.Builder message) throws InvalidSchemaException {
     int index = message.getOneofDeclCount();
-    int fieldCount = message.getFieldCount();
     OneofDescriptorProto.Builder oneof = source.at(in.start(), message.addOneofDeclBuilder());
     in.next();
     oneof.setName(in.word("the oneof's name"));
@@ -129,9 +128,6 @@ final class TypeParser {
       } else {
         field(message.addFieldBuilder().setOneofIndex(index), message::addNestedTypeBuilder);
       }
-    }
-    if (message.getFieldCount() == fieldCount) {
-      source.refuseIfNew(oneof, "a oneof needs a field");
     }
   }
 
@@ -268,11 +264,11 @@ final class TypeParser {
   private Source.Option option() throws InvalidSchemaException {
     int start = in.start();
     String firstWord = in.token();
-    boolean isCustom = false;
+    String extension = "";
     do {
       if (in.accept("(")) {
-        isCustom = true;
-        in.name("an option's name");
+        String name = in.name("an option's name");
+        extension = extension.isEmpty() ? name : extension;
         in.expect(")");
       } else {
         in.word("an option's name");
@@ -297,7 +293,7 @@ final class TypeParser {
         in.next();
       } while (depth > 0);
     }
-    return new Source.Option(start, in.previousEnd(), firstWord, isCustom);
+    return new Source.Option(start, in.previousEnd(), firstWord, extension);
   }
 
   private List<Source.Option> bracketedOptions() throws InvalidSchemaException {

@@ -37,7 +37,15 @@ final class Promises {
       for (String print : Stream.of(schema.text(), second).distinct().toList()) {
         try {
           ParsedSchema again = Schemas.parse(type, print, references, Strictness.EXISTING);
-          require(isSame(schema, again), "a schema's print has its identities: " + print);
+          // A descriptor has the value of an option without an import, but not its spelling.
+          boolean losesSpelling =
+              !print.equals(schema.text()) && !schema.normalIdentity().equals(schema.identity());
+          require(
+              again.normalIdentity().equals(schema.normalIdentity()),
+              "a print has the same options");
+          require(
+              losesSpelling || isSame(schema, again),
+              "a schema's print has its identities: " + print);
           require(again.read(schema, false).conflicts().isEmpty(), "a schema reads itself");
         } catch (InvalidSchemaException e) {
           throw new AssertionError("a schema's print parses: " + print, e);

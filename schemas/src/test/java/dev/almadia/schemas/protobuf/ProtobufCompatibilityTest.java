@@ -31,6 +31,9 @@ class ProtobufCompatibilityTest {
           optional int32 a = 1;                   | ``                                      |
           map<bool, int32> a = 1;                 | map<bool, int64> renamed = 1;           |
           map<bool, int32> a = 1;                 | ``                                      |
+          oneof o { bool a = 1; bool b = 2; }     | ``                                      |
+          oneof o { bool a = 1; bool b = 2; }     | oneof n { bool a = 1; }                 | A.b (2): the reader lacks this field of the writer's oneof 'o'
+          oneof o { bool a = 1; }                 | oneof o { bool b = 2; }                 | A.a (1): the reader lacks this field of the writer's oneof 'o'
           int32 a = 1;                            | string a = 1;                           | A.a (1): the reader has string, and the writer int32
           int32 a = 1;                            | sint32 a = 1;                           | A.a (1): the reader has sint32, and the writer int32
           float a = 1;                            | fixed32 a = 1;                          | A.a (1): the reader has fixed32, and the writer float

@@ -39,20 +39,18 @@ class ProtobufParseTest {
           message A { int32 a = 1; bool a = 2; }             | column 26: 'A.a' is declared twice
           message A { int32 a = 0; }                         | column 13: a field number is between
           message A { int32 a = 99999999999999999999999; }   | column 23: '99999999999999999999999' is no integer
-          message A { int32 a = 19000; }                     | column 13: Protobuf keeps the numbers
-          message A { reserved 2 to 4; int32 a = 4; }        | column 30: the number 4 is reserved
-          message A { reserved "a"; int32 a = 4; }           | column 27: the name 'a' is reserved
-          message A { reserved 2 to 4, 4; }                  | column 30: the range overlaps another
-          message A { reserved 4 to 2; }                     | column 22: the range ends before it begins
           message A { required int32 a = 1; }                | column 13: proto3 has no required fields
           message A { map<float, A> a = 1; }                 | column 13: the map 'A.AEntry' needs a key
-          message A { int32 a_b = 1; int32 aB = 2; }         | column 28: two fields have the JSON name 'aB'
           message A { string a = 1 [packed = true]; }        | column 13: only repeated numbers can be packed
           message A { int32 a = 1 [(x) = 1]; }               | column 26: the option 'x' is unknown
-          enum E { A = 1; }                                  | column 10: the first value of an open enum must be 0
-          enum E { A = 0; B = 0; }                           | column 17: two values have the number 0
-          enum E { A = 0; reserved 0; }                      | column 10: the number 0 is reserved
-          enum E { A = 0; } enum F { A = 0; }                | column 28: 'A' is declared twice; the values
+          message A { A a = 1 [default = X]; }               | column 13: a message or a repeated field has no default
+          message A { int32 a-b = 1; }                       | column 13: 'a-b' is no name
+          message A { int32 a = 1x; }                        | column 23: expected an integer, found '1x'
+          message A { oneof o {} oneof o {} }                | column 24: 'A.o' is declared twice
+          enum E {}                                          | column 1: an enum needs a value
+          package .a;                                        | column 1: '.a' is no name of a package
+          option (confluent.file_meta).tag = "a";            | column 30: confluent.Meta has no field 'tag'
+          import "google/protobuf/time.proto";               | column 1: the import 'google/protobuf/time.proto' is unknown
           import "a.proto";                                  | column 1: the import 'a.proto' is unknown; add a reference
           option go_package = "a"; option go_package = "b";  | column 33: the option 'go_package' is set twice
           option go_package = "a                             | column 21: the string is not closed
@@ -176,6 +174,11 @@ class ProtobufParseTest {
     field.clearDefaultValue().setName("b = 2; optional int32 a");
     assertThatThrownBy(() -> Protos.parse(Protos.base64(file.build())))
         .hasMessageContaining("is no name");
+    assertThatThrownBy(() -> Protos.parseExisting(Protos.base64(file.build())))
+        .hasMessageContaining("is no name");
+    file.setPackage("a; option go_package = 'b'");
+    assertThatThrownBy(() -> Protos.parse(Protos.base64(file.build())))
+        .hasMessageContaining("is no name of a package");
   }
 
   @Test
