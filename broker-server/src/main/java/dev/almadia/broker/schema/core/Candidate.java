@@ -27,9 +27,49 @@ import java.util.Map;
 record Candidate(StoredSchema stored, ParsedSchema parsed) {
   private static final int REFERENCE_NAME_CHARS_MAX = 1_000;
 
-  /** Resolves the references, and parses. A new schema cannot refer to a deleted version. */
-  static Decision<Candidate> of(
-      Registry registry, ParsedSchemas cache, Schema schema, Strictness strictness) {
+  /** A schema that may be stored already, here or in another registry. */
+  static Decision<Candidate> existing(Registry registry, ParsedSchemas cache, Schema schema) {
+    return of(registry, cache, schema, Strictness.EXISTING, true);
+  }
+
+  /** A schema as a subject's next version, with the metadata and rules that it inherits. */
+  static Decision<Candidate> next(
+      Registry registry, ParsedSchemas cache, String name, Schema schema) {
+    Subject subject = registry.subject(name);
+    Decision<Candidate> parsed = of(registry, cache, schema, Strictness.NEW, false);
+    if (parsed.isRefused() && !validates(registry, cache, name)) {
+      parsed = of(registry, cache, schema, Strictness.EXISTING, false);
+    }
+    return parsed.then(
+        candidate -> {
+          Annotations sent = Annotations.of(candidate.stored());
+          return sent.check()
+              .map(
+                  ok ->
+                      candidate.with(subject == null ? sent : sent.inheriting(registry, subject)));
+        });
+  }
+
+  /** A subject whose latest version fails the validation could otherwise not evolve. */
+  private static boolean validates(Registry registry, ParsedSchemas cache, String subject) {
+    Decision<Schema> latest =
+        SchemaQueries.version(registry, subject, SchemaQueries.LATEST, false)
+            .map(version -> SchemaQueries.shown(registry, subject, version, true).getSchema());
+    return SubjectConfigs.effective(registry, subject).getValidateNewSchemas()
+        && (latest.isRefused()
+            || !of(registry, cache, latest.value(), Strictness.NEW, true).isRefused());
+  }
+
+  Candidate with(Annotations annotations) {
+    return new Candidate(annotations.on(stored), parsed);
+  }
+
+  private static Decision<Candidate> of(
+      Registry registry,
+      ParsedSchemas cache,
+      Schema schema,
+      Strictness strictness,
+      boolean mayUseDeleted) {
     StoredSchema.Builder row =
         StoredSchema.newBuilder()
             .setType(
@@ -42,7 +82,7 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
         .map(row::setMetadataJson)
         .then(same -> Annotations.canonical("ruleSet", schema.getRuleSetJson()))
         .map(row::setRuleSetJson)
-        .then(same -> resolve(registry, schema.getReferencesList(), strictness, row))
+        .then(same -> resolve(registry, schema.getReferencesList(), mayUseDeleted, row))
         .then(ok -> checkBounds(References.closure(registry, row.getReferenceIdsList())))
         .then(ok -> cache.withReferences(registry, row.getReferenceIdsList()))
         .then(used -> parse(schema.getText(), row, used, strictness))
@@ -60,7 +100,7 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
   private static Decision<Ok> resolve(
       Registry registry,
       List<SchemaReference> references,
-      Strictness strictness,
+      boolean mayUseDeleted,
       StoredSchema.Builder row) {
     if (references.size() > SchemaLimits.REFERENCES) {
       return tooManyReferences();
@@ -79,7 +119,7 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
             SchemaErrors.invalidSchema(
                 name + " needs a name of its own, of 1 to 1,000 characters"));
       }
-      boolean includeDeleted = strictness == Strictness.EXISTING && reference.getVersion() > 0;
+      boolean includeDeleted = mayUseDeleted && reference.getVersion() > 0;
       Decision<Map.Entry<Integer, StoredVersion>> target =
           SchemaQueries.version(
               registry, reference.getSubject(), reference.getVersion(), includeDeleted);
@@ -134,25 +174,28 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
     }
   }
 
-  /** Whether a stored schema is this one. Metadata and rules count only if the request has them. */
-  boolean matches(StoredSchema other) {
-    return stored.getIdentity().equals(other.getIdentity()) && hasAnnotationsOf(other);
+  /** Whether a stored schema is this one. A serializer may inline or leave out its references. */
+  boolean hasContentOf(Registry registry, StoredSchema other) {
+    if (stored.getIdentity().equals(other.getIdentity())) {
+      return true;
+    }
+    if (!stored.getLookupIdentity().equals(other.getLookupIdentity())
+        || (stored.getReferencesCount() > 0
+            && !stored.getReferencesList().equals(other.getReferencesList()))) {
+      return false;
+    }
+    List<StoredSchema> used = other.getReferenceIdsList().stream().map(registry::existing).toList();
+    return stored.getType() == SchemaType.SCHEMA_TYPE_AVRO
+        || Identities.ofContent(parsed, other.getReferencesList(), used)
+            .equals(other.getIdentity());
   }
 
-  /** As {@link #matches}, by the format's looser identity. Avro's includes the references. */
+  /** The last resort of a look-up: the format's looser identity. Avro's includes the references. */
   boolean resembles(StoredSchema other) {
     return stored.getType() == other.getType()
         && stored.getLookupIdentity().equals(other.getLookupIdentity())
         && (stored.getType() == SchemaType.SCHEMA_TYPE_AVRO
             || new HashSet<>(stored.getReferenceIdsList())
-                .equals(new HashSet<>(other.getReferenceIdsList())))
-        && hasAnnotationsOf(other);
-  }
-
-  private boolean hasAnnotationsOf(StoredSchema other) {
-    return (stored.getMetadataJson().isEmpty()
-            || stored.getMetadataJson().equals(other.getMetadataJson()))
-        && (stored.getRuleSetJson().isEmpty()
-            || stored.getRuleSetJson().equals(other.getRuleSetJson()));
+                .equals(new HashSet<>(other.getReferenceIdsList())));
   }
 }

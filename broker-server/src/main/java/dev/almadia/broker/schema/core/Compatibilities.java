@@ -2,11 +2,11 @@
 package dev.almadia.broker.schema.core;
 
 import dev.almadia.broker.core.Decision;
+import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
 import dev.almadia.schemas.Comparison;
 import dev.almadia.schemas.ParsedSchema;
 import dev.almadia.schemas.SchemaLimits;
-import dev.almadia.schemas.Strictness;
 import dev.almadia.v1.CheckCompatibilityRequest;
 import dev.almadia.v1.CheckCompatibilityResponse;
 import dev.almadia.v1.Compatibility;
@@ -44,7 +44,7 @@ public final class Compatibilities {
     Subject subject = registry.subject(config.getSubject());
     boolean isMissing = subject == null || !subject.isLive();
     return SubjectNames.check(config.getSubject())
-        .then(ok -> Candidate.of(registry, cache, request.getSchema(), Strictness.NEW))
+        .then(ok -> Candidate.next(registry, cache, config.getSubject(), request.getSchema()))
         .then(
             candidate ->
                 number == 0 || (number == SchemaQueries.LATEST && isMissing)
@@ -105,6 +105,23 @@ public final class Compatibilities {
     if (use.prefixesKeys() && isFurtherSchema(candidate)) {
       warnings.add(NEW_KEY_PREFIX);
     }
+    Annotations previous =
+        versions.isEmpty()
+            ? new Annotations("", "")
+            : Annotations.of(registry.existing(versions.get(0).getValue().getId()));
+    if (previous.check().isRefused()) {
+      warnings.add(
+          "version "
+              + versions.get(0).getKey()
+              + " has malformed metadata or rules, which are not inherited");
+    }
+    if (config.getValidateFields()) {
+      String metadata = candidate.stored().getMetadataJson();
+      add(
+          conflicts,
+          "",
+          ReservedFields.conflicts(candidate.parsed(), metadata, previous.metadata()));
+    }
     if (use.isPlain()) {
       for (Map.Entry<Integer, StoredVersion> version : plainVersions) {
         Decision<ParsedSchema> old =
@@ -137,10 +154,11 @@ public final class Compatibilities {
 
   private boolean isFurtherSchema(Candidate candidate) {
     Subject subject = registry.subject(config.getSubject());
+    Ranking ranking = new Ranking(registry, candidate, false);
+    int id = ranking.shared().map(StoredSchema::getId).orElse(0);
     return subject != null
-        && SchemaQueries.newest(registry, subject, false, candidate::matches).isEmpty()
-        && SchemaQueries.newest(registry, subject, true, other -> !candidate.matches(other))
-            .isPresent();
+        && ranking.best(subject, version -> !version.getValue().getDeleted()).isEmpty()
+        && subject.versions().values().stream().anyMatch(version -> version.getId() != id);
   }
 
   private void comparePlain(

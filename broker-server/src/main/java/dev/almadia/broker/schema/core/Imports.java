@@ -8,7 +8,6 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
 import dev.almadia.schemas.SchemaLimits;
-import dev.almadia.schemas.Strictness;
 import dev.almadia.v1.ImportSchemasRequest;
 import dev.almadia.v1.ImportSchemasResponse;
 import dev.almadia.v1.Record;
@@ -91,7 +90,7 @@ public final class Imports {
     }
     List<Record> rows = new ArrayList<>();
     return SubjectNames.check(version.getSubject())
-        .then(ok -> Candidate.of(registry, cache, version.getSchema(), Strictness.EXISTING))
+        .then(ok -> Candidate.existing(registry, cache, version.getSchema()))
         .then(
             candidate ->
                 addSchema(registry, candidate.stored(), version.getSchema(), reuseDeletedIds)
@@ -130,7 +129,9 @@ public final class Imports {
     }
     // An id that returns keeps its GUID, which would otherwise be forgotten.
     ByteString wanted = row != null && !reuseDeletedIds ? row.getGuid() : guid;
-    return guidFor(registry, parsed, wanted, reuseDeletedIds)
+    return Annotations.of(parsed)
+        .check()
+        .then(ok -> guidFor(registry, parsed, wanted, reuseDeletedIds))
         .map(given -> List.of(Rows.schema(parsed.toBuilder().setId(id).setGuid(given).build())));
   }
 

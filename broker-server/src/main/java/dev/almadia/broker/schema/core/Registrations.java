@@ -5,7 +5,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
-import dev.almadia.schemas.Strictness;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RegisterSchemaRequest;
 import dev.almadia.v1.RegisterSchemaResponse;
@@ -26,12 +25,16 @@ public final class Registrations {
   private final ParsedSchemas cache;
   private final RegisterSchemaRequest request;
   private final @Nullable Subject subject;
+  private final Map.@Nullable Entry<Integer, StoredVersion> latest;
+  private final SubjectConfig config;
 
   public Registrations(Registry registry, ParsedSchemas cache, RegisterSchemaRequest request) {
     this.registry = registry;
     this.cache = cache;
     this.request = request;
     this.subject = registry.subject(request.getSubject());
+    this.latest = subject == null ? null : subject.latest();
+    this.config = SubjectConfigs.effective(registry, request.getSubject());
   }
 
   /** The answer if the subject has the schema already. Neither mode nor level matter then. */
@@ -39,15 +42,19 @@ public final class Registrations {
     if (subject == null || request.getSchema().getId() > 0) {
       return SubjectNames.check(request.getSubject()).map(ok -> Optional.empty());
     }
-    return Candidate.of(registry, cache, request.getSchema(), Strictness.EXISTING).map(this::known);
+    return Candidate.existing(registry, cache, request.getSchema())
+        .map(candidate -> ranking(candidate).best(subject, this::isWanted))
+        .map(best -> best.map(one -> RegisterSchemaResponse.newBuilder().setVersion(one).build()));
   }
 
-  private Optional<RegisterSchemaResponse> known(Candidate candidate) {
-    return Optional.ofNullable(subject)
-        .flatMap(found -> SchemaQueries.newest(registry, found, false, candidate::matches))
-        .filter(
-            version -> request.getVersion() <= 0 || request.getVersion() == version.getVersion())
-        .map(version -> RegisterSchemaResponse.newBuilder().setVersion(version).build());
+  private boolean isWanted(Map.Entry<Integer, StoredVersion> version) {
+    return !version.getValue().getDeleted()
+        && (request.getVersion() <= 0 || request.getVersion() == version.getKey())
+        && (!request.getAsLatest() || version.equals(latest));
+  }
+
+  private Ranking ranking(Candidate candidate) {
+    return new Ranking(registry, candidate, request.getNormalize() || config.getNormalize());
   }
 
   public Decision<Change<RegisterSchemaResponse>> register(long nowMs, SubjectUse use) {
@@ -60,7 +67,6 @@ public final class Registrations {
   }
 
   private Decision<Change<RegisterSchemaResponse>> add(long nowMs, SubjectUse use) {
-    SubjectConfig config = SubjectConfigs.effective(registry, request.getSubject());
     boolean isImport = config.getMode() == SubjectMode.SUBJECT_MODE_IMPORT;
     return SubjectConfigs.checkWritable(registry, request.getSubject())
         .then(ok -> checkId(isImport))
@@ -68,8 +74,8 @@ public final class Registrations {
             ok ->
                 isImport
                     ? imported(nowMs)
-                    : Candidate.of(registry, cache, request.getSchema(), Strictness.NEW)
-                        .then(candidate -> checked(candidate, config, nowMs, use)));
+                    : Candidate.next(registry, cache, request.getSubject(), request.getSchema())
+                        .then(candidate -> checked(numbered(candidate), nowMs, use)));
   }
 
   private Decision<Ok> checkId(boolean isImport) {
@@ -112,17 +118,17 @@ public final class Registrations {
                     false,
                     schema -> schema.getId() == request.getSchema().getId()))
         .map(SchemaVersion::getVersion)
-        .orElse(nextNumber());
+        .orElse(nextNumber(subject));
   }
 
   /** A soft-deleted version keeps its number. */
-  private int nextNumber() {
+  static int nextNumber(@Nullable Subject subject) {
     return subject == null ? 1 : subject.versions().lastKey() + 1;
   }
 
   private Decision<Change<RegisterSchemaResponse>> checked(
-      Candidate candidate, SubjectConfig config, long nowMs, SubjectUse use) {
-    int number = nextNumber();
+      Candidate candidate, long nowMs, SubjectUse use) {
+    int number = nextNumber(subject);
     if (request.getVersion() > 0 && request.getVersion() != number) {
       return Decision.refuse(
           SchemaErrors.invalidSchema(
@@ -136,7 +142,7 @@ public final class Registrations {
         .then(
             found ->
                 found.getCompatible()
-                    ? rowsOf(inheriting(candidate.stored()), number, nowMs)
+                    ? rowsOf(candidate, number, nowMs)
                         .map(
                             rows ->
                                 new Change<>(
@@ -161,22 +167,19 @@ public final class Registrations {
         : Decision.ok();
   }
 
-  private StoredSchema inheriting(StoredSchema schema) {
-    Map.Entry<Integer, StoredVersion> latest = subject == null ? null : subject.latest();
-    if (latest == null) {
-      return schema;
-    }
-    StoredSchema previous = registry.existing(latest.getValue().getId());
-    return StoredSchema.newBuilder()
-        .setMetadataJson(previous.getMetadataJson())
-        .setRuleSetJson(previous.getRuleSetJson())
-        .mergeFrom(schema)
-        .build();
+  private Candidate numbered(Candidate candidate) {
+    Annotations annotations = Annotations.of(candidate.stored());
+    int number = nextNumber(subject);
+    return candidate.with(
+        request.getAsLatest()
+            ? annotations.withNumber(Integer.toString(number))
+            : annotations.renumbered(number));
   }
 
-  private Decision<List<Record>> rowsOf(StoredSchema schema, int number, long nowMs) {
+  private Decision<List<Record>> rowsOf(Candidate candidate, int number, long nowMs) {
     List<Record> rows = new ArrayList<>();
-    StoredSchema stored = registry.schemaEqualTo(schema);
+    StoredSchema schema = candidate.stored();
+    StoredSchema stored = ranking(candidate).shared().orElse(null);
     if (stored == null) {
       if (registry.totals().maxId() == Integer.MAX_VALUE) {
         return Decision.refuse(

@@ -53,7 +53,7 @@ public final class Registry {
 
   private final BucketMap<StoredSchema> schemas;
 
-  /** Ids by GUID and by whole identity, which have different lengths. */
+  /** Ids by GUID and by normal identity, which have different lengths. */
   private final BucketMap<List<Integer>> ids;
 
   private final BucketMap<Subject> subjects;
@@ -109,16 +109,20 @@ public final class Registry {
   }
 
   public @Nullable StoredSchema schemaWithGuid(ByteString guid) {
-    return guid.size() == 16 ? indexed(guid) : null;
+    return guid.size() == 16 ? indexed(guid).findFirst().orElse(null) : null;
   }
 
-  /** The equal schema with the lowest id. */
-  @Nullable StoredSchema schemaEqualTo(StoredSchema schema) {
-    return indexed(Identities.of(schema));
+  /** The schemas with this content, whose metadata and rules mean the same. */
+  Stream<StoredSchema> schemasEqualTo(StoredSchema schema) {
+    return indexed(normalIdentity(schema));
   }
 
-  private @Nullable StoredSchema indexed(ByteString hash) {
-    return rowsWith(hash).filter(row -> !isRetired(row)).findFirst().orElse(null);
+  private static ByteString normalIdentity(StoredSchema schema) {
+    return Identities.of(Annotations.of(schema).normal().on(schema));
+  }
+
+  private Stream<StoredSchema> indexed(ByteString hash) {
+    return rowsWith(hash).filter(row -> !isRetired(row));
   }
 
   /** A row of another schema that has this GUID, or had it until its permanent delete. */
@@ -257,7 +261,7 @@ public final class Registry {
 
     private void index(StoredSchema schema, boolean isAdded) {
       schemaCount += isRetired(schema) ? 0 : isAdded ? 1 : -1;
-      for (ByteString hash : List.of(schema.getGuid(), Identities.of(schema))) {
+      for (ByteString hash : List.of(schema.getGuid(), normalIdentity(schema))) {
         List<Integer> listed =
             new ArrayList<>(Objects.requireNonNullElse(ids.get(keyOf(hash)), List.of()));
         listed.remove(Integer.valueOf(schema.getId()));

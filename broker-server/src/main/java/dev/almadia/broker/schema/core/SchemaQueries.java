@@ -6,7 +6,8 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
-import dev.almadia.schemas.Strictness;
+import dev.almadia.schemas.InvalidSchemaException;
+import dev.almadia.schemas.ParsedSchema;
 import dev.almadia.v1.GetSchemaRequest;
 import dev.almadia.v1.GetSchemaResponse;
 import dev.almadia.v1.LookupSchemaRequest;
@@ -78,6 +79,7 @@ public final class SchemaQueries {
         };
     return found
         .then(version -> inFormat(version, request.getSerialized()))
+        .then(version -> request.getResolved() ? resolved(version) : Decision.accept(version))
         .map(
             version ->
                 GetSchemaResponse.newBuilder()
@@ -113,24 +115,26 @@ public final class SchemaQueries {
   }
 
   public Decision<LookupSchemaResponse> lookup(LookupSchemaRequest request) {
-    boolean includeDeleted = request.getIncludeDeleted();
-    return subject(registry, request.getSubject(), includeDeleted)
+    return subject(registry, request.getSubject(), request.getIncludeDeleted())
         .then(
             subject ->
-                Candidate.of(registry, cache, request.getSchema(), Strictness.EXISTING)
-                    .map(
-                        candidate ->
-                            newest(registry, subject, includeDeleted, candidate::matches)
-                                .or(
-                                    () ->
-                                        newest(
-                                            registry,
-                                            subject,
-                                            includeDeleted,
-                                            candidate::resembles))))
+                Candidate.existing(registry, cache, request.getSchema())
+                    .map(candidate -> best(request, subject, candidate)))
         .then(found -> orNotFound(request.getSubject(), found))
         .then(version -> inFormat(version, request.getSerialized()))
         .map(version -> LookupSchemaResponse.newBuilder().setVersion(version).build());
+  }
+
+  private Optional<SchemaVersion> best(
+      LookupSchemaRequest request, Subject subject, Candidate candidate) {
+    boolean normalizes =
+        request.getNormalize() || SubjectConfigs.effective(registry, subject.name()).getNormalize();
+    Ranking ranking = new Ranking(registry, candidate, normalizes);
+    Predicate<Map.Entry<Integer, StoredVersion>> isWanted =
+        version -> request.getIncludeDeleted() || !version.getValue().getDeleted();
+    return ranking
+        .best(subject, isWanted)
+        .or(() -> ranking.best(subject, isWanted, candidate::resembles));
   }
 
   private static Decision<SchemaVersion> orNotFound(String subject, Optional<SchemaVersion> found) {
@@ -160,11 +164,26 @@ public final class SchemaQueries {
     }
     return cache
         .get(registry, registry.existing(version.getSchema().getId()))
-        .map(
-            parsed ->
-                version.toBuilder()
-                    .setSchema(version.getSchema().toBuilder().setText(parsed.serialized()))
-                    .build());
+        .map(parsed -> withText(version, parsed.serialized()));
+  }
+
+  private Decision<SchemaVersion> resolved(SchemaVersion version) {
+    StoredSchema schema = registry.existing(version.getSchema().getId());
+    if (schema.getType() != SchemaType.SCHEMA_TYPE_AVRO || schema.getReferencesCount() == 0) {
+      return Decision.accept(version);
+    }
+    Decision<ParsedSchema> parsed = cache.get(registry, schema);
+    try {
+      return parsed.isRefused()
+          ? Decision.refuse(parsed.error())
+          : Decision.accept(withText(version, parsed.value().resolved()));
+    } catch (InvalidSchemaException e) {
+      return Decision.refuse(SchemaErrors.invalidSchema(String.valueOf(e.getMessage())));
+    }
+  }
+
+  private static SchemaVersion withText(SchemaVersion version, String text) {
+    return version.toBuilder().setSchema(version.getSchema().toBuilder().setText(text)).build();
   }
 
   static SchemaVersion shown(

@@ -15,30 +15,42 @@ import dev.almadia.v1.SchemaType;
 import dev.almadia.v1.SchemaVersion;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * Serves the routes of Confluent's registry API that read or change one schema or subject. Steps of
  * the exchange.
  */
 final class RegistrySchemas {
+  private static final Pattern INLINE_TAGS =
+      Pattern.compile("\"confluent:tags\"|_meta\\)\\.tags\\b|\\btags\\s*+:\\s*+[\\[\"']");
+
   private RegistrySchemas() {}
 
   static void register(RegistryRequest request) {
     JsonObject body = request.body();
     RegistryJson.refuseFields(body, "schemaTagsToAdd", "schemaTagsToRemove");
     Schema.Builder schema = RegistryJson.schemaOf(body).toBuilder();
-    // Java's client writes -1 for no id, and 0 or -1 for no version.
+    // Java's client writes -1 for no id, and 0 for no version.
     int id = RegistryJson.number(body, "id");
     if (id > 0) {
       schema.setId(id).setGuid(RegistryJson.text(body, "guid", 42201));
     }
+    int version = RegistryJson.number(body, "version");
     RegisterSchemaRequest.Builder registration =
         RegisterSchemaRequest.newBuilder()
             .setSubject(request.subject())
-            .setVersion(Math.max(0, RegistryJson.number(body, "version")));
+            .setVersion(Math.max(0, version))
+            .setAsLatest(version < 0)
+            .setNormalize(request.flag("normalize"));
     if (!schema.getText().isEmpty()
         || (schema.getMetadataJson().isEmpty() && schema.getRuleSetJson().isEmpty())) {
-      register(request, registration.setSchema(withText(schema.build())));
+      registration.setSchema(checked(request, schema.build()));
+      if (Boolean.parseBoolean(RegistryJson.text(body, "propagateSchemaTags", 42201))) {
+        registerUnlessTagged(request, registration);
+      } else {
+        register(request, registration);
+      }
       return;
     }
     // Metadata or rules alone make a new version of the latest schema.
@@ -67,9 +79,37 @@ final class RegistrySchemas {
         });
   }
 
+  /** Rules encrypt by tags, so a new version must not lose those that it asked to keep. */
+  private static void registerUnlessTagged(
+      RegistryRequest request, RegisterSchemaRequest.Builder wanted) {
+    request.call(
+        SchemaServiceGrpc.getRegisterSchemaMethod(),
+        wanted.setValidateOnly(true).build(),
+        tried -> {
+          if (!tried.getCreated()
+              || tried.getVersion().getVersion() == 1
+              || wanted.getSchema().getId() > 0) {
+            register(request, wanted);
+            return;
+          }
+          request.call(
+              SchemaServiceGrpc.getGetSchemaMethod(),
+              named(request).setIncludeDeleted(true).build(),
+              latest -> {
+                if (!latest.getVersion().getDeleted()
+                    && INLINE_TAGS.matcher(schemaOf(latest).getText()).find()) {
+                  throw RegistryErrors.leftOut(
+                      "propagateSchemaTags; write the tags into the schema, and leave that field out");
+                }
+                register(request, wanted);
+              });
+        });
+  }
+
   private static void respondInFormat(RegistryRequest request, SchemaVersion version) {
     Schema.Builder schema = version.getSchema().toBuilder();
-    if (!request.wantsSerialized() || schema.getType() != SchemaType.SCHEMA_TYPE_PROTOBUF) {
+    if (!request.wantsFormat(
+        schema.getType() == SchemaType.SCHEMA_TYPE_PROTOBUF ? "serialized" : "resolved")) {
       request.respond(RegistryJson.of(version));
       return;
     }
@@ -87,11 +127,11 @@ final class RegistrySchemas {
         SchemaServiceGrpc.getLookupSchemaMethod(),
         LookupSchemaRequest.newBuilder()
             .setSubject(request.subject())
-            .setSchema(withText(RegistryJson.schemaOf(request.body())))
+            .setSchema(checked(request, RegistryJson.schemaOf(request.body())))
             .setIncludeDeleted(request.flag("deleted"))
-            .setSerialized(request.wantsSerialized())
+            .setNormalize(request.flag("normalize"))
             .build(),
-        found -> request.respond(RegistryJson.of(found.getVersion())));
+        found -> respondInFormat(request, found.getVersion()));
   }
 
   static void checkCompatibility(RegistryRequest request) {
@@ -100,7 +140,7 @@ final class RegistrySchemas {
         CheckCompatibilityRequest.newBuilder()
             .setSubject(request.subject())
             .setVersion(request.version())
-            .setSchema(withText(RegistryJson.schemaOf(request.body())))
+            .setSchema(checked(request, RegistryJson.schemaOf(request.body())))
             .build(),
         result -> {
           JsonObject json = new JsonObject();
@@ -115,7 +155,11 @@ final class RegistrySchemas {
         });
   }
 
-  private static Schema withText(Schema schema) {
+  private static Schema checked(RegistryRequest request, Schema schema) {
+    if (schema.getType() == SchemaType.SCHEMA_TYPE_PROTOBUF
+        && request.wantsFormat("ignore_extensions")) {
+      throw RegistryErrors.leftOut("format=ignore_extensions; leave that parameter out");
+    }
     if (schema.getText().isEmpty()) {
       throw RegistryErrors.refusal(42201, "The request has no schema; send {\"schema\": \"TEXT\"}");
     }
@@ -182,7 +226,10 @@ final class RegistrySchemas {
       RegistryRequest request, GetSchemaRequest.Builder wanted, Consumer<GetSchemaResponse> next) {
     request.call(
         SchemaServiceGrpc.getGetSchemaMethod(),
-        wanted.setSerialized(request.wantsSerialized()).build(),
+        wanted
+            .setSerialized(request.wantsSerialized())
+            .setResolved(request.wantsFormat("resolved"))
+            .build(),
         next);
   }
 

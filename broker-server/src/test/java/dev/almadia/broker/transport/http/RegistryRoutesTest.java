@@ -197,6 +197,38 @@ class RegistryRoutesTest {
   }
 
   @Test
+  void avroComesResolvedOnEveryRouteWithOneSchema() throws Exception {
+    register("coin", "{schema:'{\"type\":\"fixed\",\"name\":\"Coin\",\"size\":1}'}");
+    String schema = "{schema:'[\"Coin\"]',references:[{name:Coin,subject:coin,version:1}]}";
+    int id = register("purse", schema);
+    assertThat(
+            List.of(
+                ask("POST /subjects/purse/versions?format=resolved", schema),
+                ask("POST /subjects/purse?format=resolved", schema),
+                get("/subjects/purse/versions/1/schema?format=resolved"),
+                get("/schemas/ids/" + id + "?format=resolved")))
+        .allMatch(found -> found.toString().contains("fixed"));
+    assertThat(get("/schemas/ids/" + id + "/schema")).isEqualTo(json("[Coin]"));
+  }
+
+  @Test
+  void theVersionMinusOneRollsBack() throws Exception {
+    register("back", STRING);
+    register("back", "{schema:'\"bytes\"'}");
+    register("back", "{schema:'\"string\"',version:-1}");
+    assertThat(get("/subjects/back/versions/3/schema")).isEqualTo(json("string"));
+  }
+
+  @Test
+  void propagatingTagsIsRefusedOnlyIfANewVersionWouldLoseSome() throws Exception {
+    String body = "{propagateSchemaTags:true,schema:'%s'}";
+    int id = register("pii", body.formatted("\"int\""));
+    register("pii", body.formatted("{\"type\":\"int\",\"confluent:tags\":[\"PII\"]}"));
+    assertThat(register("pii", body.formatted("\"int\""))).isEqualTo(id);
+    assertRefused(call(1, "POST /subjects/pii/versions", body.formatted("\"long\"")), 42205);
+  }
+
+  @Test
   void metadataAloneMakesANewVersionOfTheLatestSchema() throws Exception {
     register("tagged", "{schema:'\"int\"',metadata:{properties:{major:'1'}}}");
     register("tagged", "{metadata:{properties:{major:'2'}}}");

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.schema.core;
+
+import com.google.common.base.Suppliers;
+import dev.almadia.internal.v1.StoredSchema;
+import dev.almadia.internal.v1.StoredVersion;
+import dev.almadia.v1.SchemaVersion;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Chooses the stored schema that answers a registration or a look-up. One thread only.
+ *
+ * <p>Keys hold their schema's id, so an unchanged request must keep its answer while versions are
+ * added, and after an import. Of the versions with the request's content, the best {@link Fit}
+ * wins, then the closest text, and then the newest. But a version that this very request may have
+ * created never loses to one that is less close.
+ */
+final class Ranking {
+  /**
+   * How a version's metadata and rules fit a request. Confluent's registry tries the first three.
+   */
+  private enum Fit {
+    SAME,
+    SAME_BUT_FOR_NUMBER,
+    INHERITED,
+    /** They differ only where the request has none. */
+    NOT_SENT,
+    NONE
+  }
+
+  private record Match(Map.Entry<Integer, StoredVersion> version, StoredSchema schema, Fit fit) {}
+
+  private final Registry registry;
+  private final Candidate candidate;
+  private final StoredSchema sent;
+  private final boolean normalizes;
+  private final Supplier<Spelling> spelling;
+  private final Map<Integer, Integer> closenessById = new HashMap<>();
+
+  Ranking(Registry registry, Candidate candidate, boolean normalizes) {
+    this.registry = registry;
+    this.candidate = candidate;
+    this.sent = candidate.stored();
+    this.normalizes = normalizes;
+    this.spelling = Suppliers.memoize(() -> Spelling.of(candidate.stored()));
+  }
+
+  /** The schema of any subject whose id a new version shares. */
+  Optional<StoredSchema> shared() {
+    return registry
+        .schemasEqualTo(sent)
+        .min(Comparator.comparing(this::closeness).reversed().thenComparing(StoredSchema::getId));
+  }
+
+  /** The best of the wanted versions that have the request's content. */
+  Optional<SchemaVersion> best(
+      Subject subject, Predicate<Map.Entry<Integer, StoredVersion>> isWanted) {
+    return best(subject, isWanted, other -> candidate.hasContentOf(registry, other));
+  }
+
+  Optional<SchemaVersion> best(
+      Subject subject,
+      Predicate<Map.Entry<Integer, StoredVersion>> isWanted,
+      Predicate<StoredSchema> hasContent) {
+    Annotations own = Annotations.of(sent).normal();
+    Annotations inherited = Annotations.of(sent).inheriting(registry, subject).normal();
+    List<Match> matches =
+        subject.versions().entrySet().stream()
+            .filter(isWanted.and(version -> hasContent.test(schemaOf(version))))
+            .map(
+                version ->
+                    new Match(version, schemaOf(version), fit(subject, version, own, inherited)))
+            .filter(match -> match.fit() != Fit.NONE)
+            .toList();
+    Comparator<Match> byCloseness = Comparator.comparing(match -> closeness(match.schema()));
+    Optional<Match> created =
+        matches.stream().filter(match -> mayHaveCreated(subject, match)).max(byCloseness);
+    return matches.stream()
+        .filter(
+            match -> matches.size() == 1 || byCloseness.compare(match, created.orElse(match)) >= 0)
+        .max(
+            Comparator.comparing(Match::fit)
+                .reversed()
+                .thenComparing(byCloseness)
+                .thenComparing(
+                    match -> !normalizes && match.schema().getText().equals(sent.getText()))
+                .thenComparing(match -> match.version().getKey()))
+        .map(match -> SchemaQueries.shown(registry, subject.name(), match.version(), true));
+  }
+
+  private Fit fit(
+      Subject subject,
+      Map.Entry<Integer, StoredVersion> version,
+      Annotations own,
+      Annotations inherited) {
+    Annotations stored = Annotations.of(schemaOf(version)).normal();
+    if (stored.equals(own)) {
+      return Fit.SAME;
+    }
+    // A registration corrects a wrong number, and its retry must find the version that it made.
+    String number = own.number();
+    boolean isRetry =
+        version.equals(subject.latest())
+            && !stored.number().isEmpty()
+            && !number.equals(Integer.toString(Registrations.nextNumber(subject)));
+    if (!isRetry && !List.of("", stored.number(), version.getKey().toString()).contains(number)) {
+      return Fit.NONE;
+    }
+    Annotations bare = stored.withoutNumber();
+    if (bare.equals(own.withoutNumber())) {
+      return Fit.SAME_BUT_FOR_NUMBER;
+    }
+    if (bare.equals(inherited.withoutNumber())) {
+      return Fit.INHERITED;
+    }
+    return bare.equals(Annotations.of(sent).or(bare).withoutNumber()) ? Fit.NOT_SENT : Fit.NONE;
+  }
+
+  private boolean mayHaveCreated(Subject subject, Match match) {
+    int number = match.version().getKey();
+    Map.Entry<Integer, StoredVersion> before = subject.versions().lowerEntry(number);
+    Annotations own = Annotations.of(sent);
+    Annotations inherited = before == null ? own : own.or(Annotations.of(schemaOf(before)));
+    return List.of(own, inherited, inherited.renumbered(number))
+        .contains(Annotations.of(match.schema()));
+  }
+
+  private int closeness(StoredSchema other) {
+    return closenessById.computeIfAbsent(
+        other.getId(),
+        id -> {
+          Annotations stored = Annotations.of(other);
+          Spelling own = spelling.get();
+          Spelling its = other.getText().equals(sent.getText()) ? own : Spelling.of(other);
+          return score(
+              other.getIdentity().equals(sent.getIdentity()),
+              Annotations.of(sent).or(stored).equals(stored),
+              normalizes ? its.isSorted() : its.order().equals(own.order()),
+              normalizes ? its.fullNames() > 0 : its.fullNames() == own.fullNames(),
+              normalizes || its.words().equals(own.words()),
+              normalizes || other.getReferencesList().equals(sent.getReferencesList()));
+        });
+  }
+
+  /** Each test outweighs all later ones. */
+  private static int score(boolean... tests) {
+    int score = 0;
+    for (boolean holds : tests) {
+      score = 2 * score + (holds ? 1 : 0);
+    }
+    return score;
+  }
+
+  private StoredSchema schemaOf(Map.Entry<Integer, StoredVersion> version) {
+    return registry.existing(version.getValue().getId());
+  }
+}
