@@ -12,16 +12,19 @@ import com.google.protobuf.util.FieldMaskUtil;
 final class FieldMasks {
   private FieldMasks() {}
 
-  /** Checks one path of a record. */
-  static void checkStored(String path) throws Mismatch {
+  /** Prints one path of a record. */
+  static String print(String path) throws Mismatch {
+    FieldMask mask = FieldMask.newBuilder().addPaths(path).build();
     // The check for a comma spares the library a split into millions of paths.
-    if (path.contains(",") || !survivesJson(FieldMask.newBuilder().addPaths(path).build())) {
+    if (path.contains(",") || !survivesJson(mask)) {
       throw changed(path);
     }
+    return FieldMaskUtil.toJsonString(mask);
   }
 
-  /** Checks a mask in JSON. A path may also be spelled as it is stored, in snake case. */
-  static void checkJson(String paths) throws Mismatch {
+  /** A path in JSON may also be spelled as it is stored, in snake case. */
+  static FieldMask parse(String paths, RecordBudget budget) throws Mismatch {
+    budget.addValues(1 + (int) paths.chars().filter(c -> c == ',').count());
     for (String path : paths.split(",", -1)) {
       FieldMask mask = FieldMaskUtil.fromJsonString(path);
       boolean isKept =
@@ -30,6 +33,7 @@ final class FieldMasks {
         throw changed(path);
       }
     }
+    return FieldMaskUtil.fromJsonString(paths);
   }
 
   private static boolean survivesJson(FieldMask mask) {

@@ -8,19 +8,11 @@ import dev.almadia.schemas.SchemaLimits;
 final class Mismatch extends Exception {
   private static final long serialVersionUID = 1L;
 
-  private static final int LIBRARY_CHARS = 200;
-
   private String path = "";
+  private boolean hasPath = true;
 
   Mismatch(String problem) {
     super(problem, null, false, false);
-  }
-
-  /** The library's words can quote a whole value. */
-  static Mismatch ofLibrary(Exception e) {
-    String text = String.valueOf(e.getMessage());
-    String start = text.length() > LIBRARY_CHARS ? text.substring(0, LIBRARY_CHARS) + "..." : text;
-    return new Mismatch(start.replaceAll("[\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}]", " "));
   }
 
   String problem() {
@@ -34,6 +26,12 @@ final class Mismatch extends Exception {
     }
   }
 
+  /** Leaves out the path, because no single value is at fault. */
+  Mismatch ofWholeRecord() {
+    hasPath = false;
+    return this;
+  }
+
   Mismatch in(String key) {
     path = "/" + Source.shorten(key).replace("~", "~0").replace("/", "~1") + path;
     return this;
@@ -44,6 +42,6 @@ final class Mismatch extends Exception {
   }
 
   MismatchException toException() {
-    return new MismatchException(path, problem());
+    return new MismatchException(hasPath ? path : "", problem());
   }
 }

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serialized messages, read one level at a time and without a tree of objects. It applies the rules
@@ -41,6 +42,11 @@ final class Payload {
 
   /** The fields that a message has, in the order of their numbers. */
   List<Run> runs(MessageType type, int[] ranges) throws Mismatch {
+    return runs(type, ranges, null);
+  }
+
+  /** With a writer, unknown fields are copied to it instead of refused. */
+  List<Run> runs(MessageType type, int[] ranges, @Nullable WireWriter unknown) throws Mismatch {
     // Each occurrence is its field's number, then the position of its tag.
     long[] found = new long[8];
     int count = 0;
@@ -51,6 +57,11 @@ final class Payload {
       while (in.hasMore()) {
         int position = in.position;
         int tag = in.tag();
+        if (unknown != null && types.find(type, tag >>> 3) == null) {
+          skip(in, tag & 7);
+          unknown.raw(Arrays.copyOfRange(bytes, position, in.position));
+          continue;
+        }
         Field field = types.field(type, tag >>> 3);
         if (!field.acceptsWireType(tag & 7)) {
           throw WireReader.wrongWireType(field, tag & 7);
@@ -81,6 +92,22 @@ final class Payload {
       }
     }
     return runs;
+  }
+
+  /** Adds an empty run for each declared field that has none. */
+  List<Run> withAbsent(MessageType type, List<Run> runs) {
+    List<Run> all = new ArrayList<>();
+    int next = 0;
+    for (Field field : type.fields) {
+      while (next < runs.size() && runs.get(next).field.number < field.number) {
+        all.add(runs.get(next++));
+      }
+      if (next == runs.size() || runs.get(next).field.number > field.number) {
+        all.add(new Run(field, new long[0], 0, 0));
+      }
+    }
+    all.addAll(runs.subList(next, runs.size()));
+    return all;
   }
 
   private int skip(WireReader in, int wireType) throws Mismatch {
@@ -117,7 +144,29 @@ final class Payload {
       return to - from;
     }
 
+    /** Whether a field without presence reads as if it were absent. Negative zero does not. */
+    boolean isDefault() throws Mismatch {
+      if (!field.isNumber()) {
+        return field.isRepeated ? size() == 0 : slice(lastRange()).isEmpty();
+      }
+      if (field.isRepeated) {
+        boolean[] isEmpty = {true};
+        forEachNumber(unused -> isEmpty[0] = false);
+        return isEmpty[0];
+      }
+      // A reader drops the bits that its type lacks.
+      long wire = lastNumber();
+      return (int) wire == 0 && (wire == 0 || (field.wireType == WireReader.VARINT && Scalars.literal(field.type, wire).equals("0")));
+    }
+
+    int[] lastRange() throws Mismatch {
+      return size() == 0 ? new int[2] : range(size() - 1);
+    }
+
     long lastNumber() throws Mismatch {
+      if (size() == 0) {
+        return 0;
+      }
       WireReader in = at(size() - 1);
       return in.number(in.tag() & 7);
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.schemas.protobuf;
 
-/** Bounds the heap and the time that the library needs for one record. One thread only. */
+/** Bounds the heap and the time for the JSON of one record. One thread only. */
 final class RecordBudget {
   private static final int VALUES = 500_000;
 
-  /** The library visits every declared field of a message once for each message around it. */
+  /** To print defaults, the printer visits every declared field of every message. */
   private static final long STEPS = 50_000_000;
 
   private int values;
@@ -18,13 +18,16 @@ final class RecordBudget {
     }
   }
 
-  /** A message counts as two values, and as more if it has an array for many oneofs. */
-  void addMessage(MessageType type, int level) throws Mismatch {
+  /** A message counts as two values. */
+  void addMessage(int level) throws Mismatch {
     Mismatch.checkLevel(level);
-    addValues(2 + type.oneofCount / 16);
-    steps += (type.fields.length + 8L) * level;
+    addValues(2);
+  }
+
+  void addDeclaredFields(int count) throws Mismatch {
+    steps += count;
     if (steps > STEPS) {
-      throw new Mismatch("the record has too many wide or deep messages for JSON");
+      throw new Mismatch("the record has too many wide messages for JSON");
     }
   }
 }

@@ -17,8 +17,13 @@ import org.jspecify.annotations.Nullable;
  */
 // hot path
 final class RecordChecker {
+  /** A message of which every field is unknown. */
+  static final MessageType UNDECLARED = new MessageType("");
+
   private final WireReader in;
   private final KnownTypes types;
+
+  /** Set for the check before JSON. */
   private final @Nullable RecordBudget budget;
 
   private RecordChecker(WireReader in, KnownTypes types, @Nullable RecordBudget budget) {
@@ -27,15 +32,15 @@ final class RecordChecker {
     this.budget = budget;
   }
 
-  /** With a budget, it also counts the values. */
-  static void check(
-      ByteString bytes,
-      MessageType type,
-      KnownTypes types,
-      int level,
-      @Nullable RecordBudget budget)
+  static void check(ByteString bytes, MessageType type, KnownTypes types) throws Mismatch {
+    new RecordChecker(new WireReader(bytes.toByteArray(), 0, bytes.size()), types, null)
+        .message(type, 0, 1);
+  }
+
+  /** Counts the values, and takes unknown fields and enum values, which JSON can show. */
+  static void checkForJson(Payload payload, int[] range, MessageType type, int level, RecordBudget budget)
       throws Mismatch {
-    new RecordChecker(new WireReader(bytes.toByteArray(), 0, bytes.size()), types, budget)
+    new RecordChecker(new WireReader(payload.bytes, range[0], range[1]), payload.types, budget)
         .message(type, 0, level);
   }
 
@@ -43,7 +48,7 @@ final class RecordChecker {
   private void message(MessageType type, int group, int level) throws Mismatch {
     Mismatch.checkLevel(level);
     if (budget != null) {
-      budget.addMessage(type, level);
+      budget.addMessage(level);
     }
     BitSet required = type.requiredCount == 0 ? null : new BitSet();
     int start = in.position;
@@ -53,6 +58,10 @@ final class RecordChecker {
       int tag = in.tag();
       if (tag == (group << 3 | WireReader.GROUP_END)) {
         break;
+      }
+      if (budget != null && types.find(type, tag >>> 3) == null) {
+        unknown(tag, level);
+        continue;
       }
       Field field = types.field(type, tag >>> 3);
       try {
@@ -71,6 +80,15 @@ final class RecordChecker {
           throw new Mismatch("the required field is missing").in(field.jsonName);
         }
       }
+    }
+  }
+
+  private void unknown(int tag, int level) throws Mismatch {
+    count();
+    switch (tag & 7) {
+      case WireReader.GROUP_START -> message(UNDECLARED, tag >>> 3, level + 1);
+      case WireReader.VARINT, WireReader.FIXED64, WireReader.LENGTH, WireReader.FIXED32 -> in.skip(tag & 7);
+      default -> throw new Mismatch("the bytes are no Protobuf: a field has the wire type " + (tag & 7));
     }
   }
 
@@ -93,7 +111,7 @@ final class RecordChecker {
     } else if (field.type == TYPE_STRING) {
       count();
       text();
-    } else if (field.type == TYPE_BYTES) {
+    } else if (field.type == TYPE_BYTES || !in.hasMore()) {
       count();
     } else {
       while (in.hasMore()) {
@@ -120,6 +138,12 @@ final class RecordChecker {
   private void number(Field field) throws Mismatch {
     count();
     long value = in.number(field.wireType);
+    if (budget == null) {
+      checkEnum(field, value);
+    }
+  }
+
+  static void checkEnum(Field field, long value) throws Mismatch {
     EnumType type = field.enumType;
     if (type != null && type.isClosed && !type.names.containsKey((int) value)) {
       throw new Mismatch(field.typeName() + " has no value with the number " + (int) value);

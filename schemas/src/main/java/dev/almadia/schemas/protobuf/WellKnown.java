@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.schemas.protobuf;
 
-import java.util.regex.Pattern;
-
 /** The messages that have a JSON form of their own. */
 enum WellKnown {
   NONE,
@@ -15,15 +13,6 @@ enum WellKnown {
   ONE_FIELD;
 
   private static final String PACKAGE = "google.protobuf.";
-
-  private static final Pattern NAMES =
-      Pattern.compile(
-          "google\\.protobuf\\.(Any|Timestamp|Duration|FieldMask|Struct"
-              + "|(List|Double|Float|U?Int(32|64)|Bool|String|Bytes)?Value)");
-
-  static boolean hasName(String fullName) {
-    return NAMES.matcher(fullName).matches();
-  }
 
   /** A user's file may declare these names, so the fields must match too. */
   static WellKnown of(MessageType type) {

@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.schemas.SchemaLimits;
 import java.util.Arrays;
 
-/** Writes the bytes of options, up to {@link SchemaLimits#RESULT_SIZE}. One thread only. */
+/** Writes Protobuf's wire format, up to {@link SchemaLimits#RESULT_SIZE}. One thread only. */
 final class WireWriter {
   private byte[] bytes = new byte[32];
   private int size;
@@ -56,6 +56,15 @@ final class WireWriter {
     size = start - 1;
     varint(length);
     size += length;
+  }
+
+  /** As {@link #end}, but takes the field back if it has no content. */
+  void endOrDrop(int number, int start) throws Mismatch {
+    if (size > start) {
+      end(start);
+    } else {
+      size -= varintSize((long) number << 3) + 1;
+    }
   }
 
   ByteString toByteString() {
