@@ -84,7 +84,10 @@ public interface ParsedSchema {
     return decode(payload, message);
   }
 
-  /** Turns one JSON document into a payload that {@link #check} accepts. */
+  /**
+   * Turns one JSON document into a payload that {@link #check} accepts, unless it has the unknown
+   * Protobuf fields that {@link #decode} shows.
+   */
   ByteString encode(String json, List<Integer> message) throws MismatchException;
 
   /** What a record may mean, since serializers differ; at least one. It checks no payload. */

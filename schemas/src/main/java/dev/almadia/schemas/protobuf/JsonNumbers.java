@@ -25,7 +25,9 @@ final class JsonNumbers {
 
   static String print(Field field, long wire) {
     if (field.enumType != null && field.enumType.names.containsKey((int) wire)) {
-      return field.enumType.isNullValue() ? "null" : '"' + field.enumType.names.get((int) wire) + '"';
+      return field.enumType.isNullValue()
+          ? "null"
+          : '"' + field.enumType.names.get((int) wire) + '"';
     }
     if (field.type == TYPE_FLOAT) {
       float value = Float.intBitsToFloat((int) wire);
@@ -77,7 +79,9 @@ final class JsonNumbers {
         throw unexpected(field, text);
       }
       double value = FloatingPoint.parse(text.trim(), field.type == TYPE_FLOAT, Mismatch::new);
-      return field.type == TYPE_FLOAT ? Float.floatToIntBits((float) value) : Double.doubleToLongBits(value);
+      return field.type == TYPE_FLOAT
+          ? Float.floatToIntBits((float) value)
+          : Double.doubleToLongBits(value);
     }
     BigInteger value = new BigDecimal(text).toBigIntegerExact();
     if (value.abs().bitLength() > Long.SIZE

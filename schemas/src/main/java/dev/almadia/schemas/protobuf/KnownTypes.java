@@ -70,12 +70,15 @@ final class KnownTypes {
       boolean isReserved = key.equals(UNKNOWN_KEY) || (isInAny && key.equals(TYPE_KEY));
       if (!isReserved
           && Objects.equals(type.fieldOfKey(key), field.isExtension ? null : field)
-          && (key.equals(field.name) || key.chars().allMatch(c -> c >= ' ' && c != '"' && c != '\\'))) {
+          && (key.equals(field.name)
+              || key.chars().allMatch(c -> c >= ' ' && c != '"' && c != '\\'))) {
         return key;
       }
     }
     throw new Mismatch(
-        "other fields have the names of " + Source.quote(field.name) + " in JSON. Change a json_name");
+        "other fields have the names of "
+            + Source.quote(field.name)
+            + " in JSON. Change a json_name");
   }
 
   /** An Any may also hold a well-known type that the file does not import. */
@@ -99,7 +102,8 @@ final class KnownTypes {
     return result.orElse(null);
   }
 
-  private static <T> Optional<T> first(List<ProtoFile> files, Function<ProtoFile, @Nullable T> lookup) {
+  private static <T> Optional<T> first(
+      List<ProtoFile> files, Function<ProtoFile, @Nullable T> lookup) {
     for (ProtoFile next : files) {
       T found = lookup.apply(next);
       if (found != null) {

@@ -145,8 +145,6 @@ final class Linker {
       fields.add(declareField(field, message, scope));
     }
     type.setFields(fields);
-    type.oneofCount =
-        (int) fields.stream().map(field -> field.oneof).filter(Objects::nonNull).distinct().count();
     for (DescriptorProto.Builder nested : Parts.messages(message)) {
       type.nested.add(declare(nested, scope, level + 1));
     }

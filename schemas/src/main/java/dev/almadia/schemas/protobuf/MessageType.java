@@ -24,7 +24,6 @@ final class MessageType {
   Field[] fields = NO_FIELDS;
 
   int requiredCount;
-  int oneofCount;
   boolean isMapEntry;
   WellKnown wellKnown = WellKnown.NONE;
 

@@ -156,7 +156,10 @@ final class Payload {
       }
       // A reader drops the bits that its type lacks.
       long wire = lastNumber();
-      return (int) wire == 0 && (wire == 0 || (field.wireType == WireReader.VARINT && Scalars.literal(field.type, wire).equals("0")));
+      return (int) wire == 0
+          && (wire == 0
+              || (field.wireType == WireReader.VARINT
+                  && Scalars.literal(field.type, wire).equals("0")));
     }
 
     int[] lastRange() throws Mismatch {

@@ -2,7 +2,6 @@
 package dev.almadia.schemas.protobuf;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.util.JsonFormat;
 import dev.almadia.schemas.Comparison;
 import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.Framed;
@@ -10,11 +9,8 @@ import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
 import dev.almadia.schemas.Reading;
-import dev.almadia.schemas.SchemaLimits;
 import dev.almadia.schemas.Strictness;
 import dev.almadia.v1.SchemaType;
-import java.io.IOException;
-import java.lang.ref.SoftReference;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -27,14 +23,11 @@ import org.jspecify.annotations.Nullable;
  * A Protobuf schema. It is immutable, and threads may share it.
  *
  * <p>{@link FileCompiler} makes it from a text or a descriptor. {@link Identity} and {@link
- * Compatibility} compare schemas. {@link RecordChecker}, {@link RecordReader} and {@link JsonGuard}
- * handle records.
+ * Compatibility} compare schemas. {@link RecordChecker}, {@link RecordPrinter} and {@link
+ * RecordParser} handle records.
  */
 public final class ProtobufSchema implements ParsedSchema {
   private final FileCompiler.Compiled compiled;
-
-  /** Soft, because it holds the types of imports too, which {@link #weight} leaves out. */
-  private SoftReference<@Nullable RecordTypes> recordTypes = new SoftReference<>(null);
 
   private ProtobufSchema(FileCompiler.Compiled compiled) {
     this.compiled = compiled;
@@ -140,7 +133,7 @@ public final class ProtobufSchema implements ParsedSchema {
   public void check(ByteString payload, List<Integer> message) throws MismatchException {
     MessageType type = MessageIndexes.select(file(), message);
     try {
-      RecordChecker.check(payload, type, new KnownTypes(file()), 1, null);
+      RecordChecker.check(payload, type, new KnownTypes(file()));
     } catch (Mismatch e) {
       throw e.toException();
     }
@@ -148,25 +141,22 @@ public final class ProtobufSchema implements ParsedSchema {
 
   @Override
   public String decode(ByteString payload, List<Integer> message) throws MismatchException {
-    return toJson(payload, message, JsonFormat.printer());
+    return toJson(payload, message, false);
   }
 
   @Override
   public String decodeWithDefaults(ByteString payload, List<Integer> message)
       throws MismatchException {
-    return toJson(payload, message, JsonFormat.printer().alwaysPrintFieldsWithNoPresence());
+    return toJson(payload, message, true);
   }
 
-  private String toJson(ByteString payload, List<Integer> message, JsonFormat.Printer printer)
+  private String toJson(ByteString payload, List<Integer> message, boolean includesDefaults)
       throws MismatchException {
     MessageType type = MessageIndexes.select(file(), message);
     try {
-      return new RecordReader(recordTypes(), new KnownTypes(file())).toJson(payload, type, printer);
+      return RecordPrinter.print(payload, type, new KnownTypes(file()), includesDefaults);
     } catch (Mismatch e) {
       throw e.toException();
-    } catch (IOException | RuntimeException e) {
-      // The library refuses some values with unchecked exceptions, such as a Value that is NaN.
-      throw Mismatch.ofLibrary(e).toException();
     }
   }
 
@@ -186,38 +176,15 @@ public final class ProtobufSchema implements ParsedSchema {
   public ByteString encode(String json, List<Integer> message) throws MismatchException {
     MessageType type = MessageIndexes.select(file(), message);
     try {
-      RecordTypes types = recordTypes();
-      KnownTypes known = new KnownTypes(file());
-      ByteString payload = JsonGuard.encode(json, type, types, known);
-      if (payload.size() > SchemaLimits.RESULT_SIZE) {
-        throw new Mismatch("the record has more than 16 MiB");
-      }
-      if (types.hasAny()) {
-        // Unlike the check, this finds a missing field inside an Any.
-        new RecordReader(types, known).read(payload, type, 1);
-      } else {
-        check(payload, message);
-      }
-      return payload;
+      return RecordParser.parse(json, type, new KnownTypes(file()));
     } catch (Mismatch e) {
       throw e.toException();
-    } catch (IOException | RuntimeException e) {
-      throw Mismatch.ofLibrary(e).toException();
     }
   }
 
   @Override
   public List<Integer> messageIndexes(String name) throws MismatchException {
     return MessageIndexes.of(file(), name);
-  }
-
-  private synchronized RecordTypes recordTypes() throws Mismatch {
-    RecordTypes types = recordTypes.get();
-    if (types == null) {
-      types = new RecordTypes(file());
-      recordTypes = new SoftReference<>(types);
-    }
-    return types;
   }
 
   private ProtoFile file() {

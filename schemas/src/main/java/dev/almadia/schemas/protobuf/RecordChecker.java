@@ -38,7 +38,8 @@ final class RecordChecker {
   }
 
   /** Counts the values, and takes unknown fields and enum values, which JSON can show. */
-  static void checkForJson(Payload payload, int[] range, MessageType type, int level, RecordBudget budget)
+  static void checkForJson(
+      Payload payload, int[] range, MessageType type, int level, RecordBudget budget)
       throws Mismatch {
     new RecordChecker(new WireReader(payload.bytes, range[0], range[1]), payload.types, budget)
         .message(type, 0, level);
@@ -87,8 +88,10 @@ final class RecordChecker {
     count();
     switch (tag & 7) {
       case WireReader.GROUP_START -> message(UNDECLARED, tag >>> 3, level + 1);
-      case WireReader.VARINT, WireReader.FIXED64, WireReader.LENGTH, WireReader.FIXED32 -> in.skip(tag & 7);
-      default -> throw new Mismatch("the bytes are no Protobuf: a field has the wire type " + (tag & 7));
+      case WireReader.VARINT, WireReader.FIXED64, WireReader.LENGTH, WireReader.FIXED32 ->
+          in.skip(tag & 7);
+      default ->
+          throw new Mismatch("the bytes are no Protobuf: a field has the wire type " + (tag & 7));
     }
   }
 

@@ -212,7 +212,8 @@ final class RecordParser {
     }
   }
 
-  private void value(JsonValue json, Field field, boolean writesDefault, int level) throws Mismatch {
+  private void value(JsonValue json, Field field, boolean writesDefault, int level)
+      throws Mismatch {
     if (field.wireType == WireReader.GROUP_START) {
       out.tag(field.number, WireReader.GROUP_START);
       message(json, field.message(), level + 1);

@@ -28,12 +28,14 @@ final class RecordPrinter {
     this.includesDefaults = includesDefaults;
   }
 
-  static String print(ByteString record, MessageType type, KnownTypes types, boolean includesDefaults)
+  static String print(
+      ByteString record, MessageType type, KnownTypes types, boolean includesDefaults)
       throws Mismatch {
     if (record.size() > 2 * SchemaLimits.RESULT_SIZE) {
       throw new Mismatch("the record has more than 32 MiB");
     }
-    RecordPrinter printer = new RecordPrinter(new Payload(record.toByteArray(), types), includesDefaults);
+    RecordPrinter printer =
+        new RecordPrinter(new Payload(record.toByteArray(), types), includesDefaults);
     int[] all = {0, record.size()};
     RecordChecker.checkForJson(printer.payload, all, type, 1, printer.budget);
     printer.message(type, all, 1);
@@ -52,8 +54,10 @@ final class RecordPrinter {
     Run first = runs.get(0);
     switch (type.wellKnown) {
       case ANY -> any(text(first.lastRange()), runs.get(1).lastRange(), level + 1);
-      case TIMESTAMP -> quote(Times.printTimestamp(first.lastNumber(), (int) runs.get(1).lastNumber()));
-      case DURATION -> quote(Times.printDuration(first.lastNumber(), (int) runs.get(1).lastNumber()));
+      case TIMESTAMP ->
+          quote(Times.printTimestamp(first.lastNumber(), (int) runs.get(1).lastNumber()));
+      case DURATION ->
+          quote(Times.printDuration(first.lastNumber(), (int) runs.get(1).lastNumber()));
       case FIELD_MASK -> {
         StringJoiner paths = new StringJoiner(",");
         for (int i = 0; i < first.size(); i++) {
@@ -161,7 +165,9 @@ final class RecordPrinter {
       List<Run> entry = payload.withAbsent(type, payload.runs(type, map.range(i)));
       Run key = entry.get(0);
       values.put(
-          key.field().isNumber() ? Scalars.literal(key.field().type, key.lastNumber()) : text(key.lastRange()),
+          key.field().isNumber()
+              ? Scalars.literal(key.field().type, key.lastNumber())
+              : text(key.lastRange()),
           entry.get(1));
     }
     append("{");
@@ -214,7 +220,8 @@ final class RecordPrinter {
       // Some readers of lines also split at U+2028 and U+2029.
       if (c < ' ' || c == '"' || c == '\\' || c == 0x2028 || c == 0x2029) {
         int known = "\"\\\b\f\n\r\t".indexOf(c);
-        append(known >= 0 ? "\\" + "\"\\bfnrt".charAt(known) : "\\u" + HexFormat.of().toHexDigits(c));
+        append(
+            known >= 0 ? "\\" + "\"\\bfnrt".charAt(known) : "\\u" + HexFormat.of().toHexDigits(c));
       } else {
         out.append(c);
       }

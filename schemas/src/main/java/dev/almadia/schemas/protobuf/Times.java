@@ -35,7 +35,10 @@ final class Times {
   static Timestamp parseTimestamp(String text) throws Mismatch {
     try {
       OffsetDateTime time = OffsetDateTime.parse(text);
-      return Timestamp.newBuilder().setSeconds(time.toEpochSecond()).setNanos(time.getNano()).build();
+      return Timestamp.newBuilder()
+          .setSeconds(time.toEpochSecond())
+          .setNanos(time.getNano())
+          .build();
     } catch (DateTimeException e) {
       throw new Mismatch("expected a time such as \"2026-01-31T12:00:00Z\", in whole nanoseconds");
     }

@@ -68,15 +68,12 @@ class ProtobufRecordTest {
       delimiter = '|',
       textBlock =
           """
-          f80101                 | p.A has no field with the number 31
-          a80601                 | p.A has no field with the number 101
           0a00                   | /id: expected int32, found bytes with a length
           1201ff                 | /itemName: the string is not UTF-8
           1205ff                 | /itemName: the bytes end inside a value
           1a00 0801 1a02 1001    | /parts/1/itemName: expected string, found a varint
           2207 0a012f 1202 0d00  | /byName/~1/id: expected int32, found 32 fixed bits
           2a00                   | /needs/on: the required field is missing
-          3002                   | /color: p.A.Color has no value with the number 2
           3b 1001                | /g: the bytes end inside a value
           3c                     | /g: expected p.A.G, found the wire type 4
           00 0801                | the bytes are no Protobuf: a field has the number 0
@@ -118,6 +115,12 @@ class ProtobufRecordTest {
           {"any":{"@type":"x/google.protobuf.Any","value":{"@type":"x/p.A"}}} |
           {"any":{},"value":null,"mask":"a.itemName,id"}      |
           {"mask":"item_name,*"}                              | {"mask":"itemName,*"}
+          {"small":-0.0,"value":-0.0}                         |
+          {"small":16777217.0,"wait":"1.5000000000s"}         | {"small":1.6777216E7,"wait":"1.500s"}
+          {"value":18446744073709552000}                      | {"value":1.8446744073709552E19}
+          {"id":1,"any":{"@type":"x/p.B","@unknown":"/w=="}}  |
+          {"@unknown":"CAL4AQE="}                             | {"id":2,"@unknown":"+AEB"}
+          {"any":{"@type":"x/p.A","@unknown":"CAI="}}         | {"any":{"@type":"x/p.A","id":2}}
           {"mask":""}                                         |
           {"value":{"b":[1.5,null,true,"",{}],"a":[]}}        |
           {"small":"-Infinity","[p.extra]":true}              |
@@ -138,20 +141,35 @@ class ProtobufRecordTest {
           {} {}                                | more text follows
           {"id":                               | it is not JSON
           {"nope":1}                           | /nope: p.A has no such field
-          {"id":1.5}                           | /id: Not an int32 value
-          {"id":2147483648}                    | /id: Not an int32 value
+          {"id":1.5}                           | /id: expected int32, found '1.5'
+          {"id":2147483648}                    | /id: the number is out of the range of int32
           {"id":1e999999999}                   | /id: the number is out of the range of int32
           {"id":1e-999999999}                  | /id: the number is out of the range of int32
           {"id":"1e99999999999"}               | /id: the number is out of the range of int32
           {"value":[1e999]}                    | /value/0: the number is out of the range of double
-          {"big":-1}                           | /big: Out of range uint64
-          {"small":1e39}                       | /small: Out of range float
+          {"big":-1}                           | /big: the number is out of the range of uint64
+          {"small":1e39}                       | /small: the number is out of the range of float
+          {"small":3.402824e38}                | /small: the number is out of the range of float
+          {"small":1e-46}                      | /small: the number is out of the range of float
+          {"small":16777217}                   | /small: a float would change this whole number
+          {"small":"5d"}                       | /small: expected float
+          {"value":1e-400}                     | /value: the number is out of the range of double
+          {"value":{"a":9007199254740993}}     | /value/a: a double would change this whole number
+          {"wait":"0.0000000001s"}             | /wait: expected a duration
+          {"wait":"315576000001s"}             | /wait: the Duration exceeds
+          {"at":"2026-01-01T00:00:00.0000000001Z"} | /at: expected a time
+          {"at":"0000-01-01T00:00:00Z"}        | /at: the Timestamp is no time
+          {"color":2}                          | /color: p.A.Color has no value with the number 2
+          {"id":1,"@unknown":"CAI="}           | /@unknown: the field is set twice
+          {"small":1,"@unknown":"QAE="}        | /@unknown: its oneof already has 'small'
+          {"g":{"@unknown":"PDs="}}            | /g/@unknown: the bytes are no Protobuf
+          {"@unknown":"+AE="}                  | /@unknown: the bytes end inside a value
           {"big":1,"small":1}                  | /small: its oneof already has 'big'
           {"itemName":"","item_name":""}       | /item_name: the field is set twice
           {"itemName":"\\ud800"}               | /itemName: the string has half of a surrogate pair
           {"byName":{"a":{},"a":{}}}           | /byName/a: the key is set twice
           {"parts":[{},null]}                  | /parts/1: expected an object for p.A
-          {"color":"BLUE"}                     | /color: Invalid enum value
+          {"color":"BLUE"}                     | /color: expected p.A.Color, found 'BLUE'
           {"parts":[{"id":1},{"raw":"*"}]}     | /parts/1/raw:
           {"wait":"soon"}                      | /wait:
           {"mask":"a,_,b"}                     | /mask: the FieldMask has the path '_'
@@ -169,6 +187,45 @@ class ProtobufRecordTest {
     assertThatThrownBy(() -> schema.encode(json, List.of()))
         .isInstanceOf(MismatchException.class)
         .hasMessageStartingWith(error);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          f80101 0801 | {"id":1,"@unknown":"+AEB"} | p.A has no field with the number 31
+          a80601      | {"@unknown":"qAYB"}        | p.A has no field with the number 101
+          3002        | {"color":2}                | /color: p.A.Color has no value with the number 2
+          """)
+  void whatTheSchemaLacksIsDecodedButFailsTheCheck(String hex, String json, String error)
+      throws Exception {
+    assertThat(schema.decode(Protos.hex(hex), List.of())).isEqualTo(json);
+    assertThatThrownBy(() -> schema.check(Protos.hex(hex), List.of())).hasMessage(error);
+  }
+
+  @Test
+  void fieldsWithOneJsonNameKeepTheirOwnNames() throws Exception {
+    ParsedSchema twins =
+        Protos.parse("message A { optional int32 user_id = 1; optional int32 userId = 2; }");
+
+    assertThat(twins.decode(Protos.hex("0801 1002"), List.of()))
+        .isEqualTo("{\"user_id\":1,\"userId\":2}");
+  }
+
+  @Test
+  void jsonTakesTenThousandUnknownExtensions() throws Exception {
+    ParsedSchema open = Protos.parse("message A { extensions 1 to max; }");
+    WireWriter record = new WireWriter();
+    for (int number = 1; number <= 10_000; number++) {
+      record.bytes(number, new byte[0]);
+    }
+    assertThat(open.decode(record.toByteString(), List.of())).contains("@unknown");
+
+    record.bytes(10_001, new byte[0]);
+
+    assertThatThrownBy(() -> open.decode(record.toByteString(), List.of()))
+        .hasMessageContaining("10,000 unknown");
   }
 
   @Test

@@ -73,6 +73,7 @@ class ProtocTwinTest {
     String json;
     try {
       json = schema.decode(ByteString.copyFrom(bytes), indexes);
+      schema.check(ByteString.copyFrom(bytes), indexes);
     } catch (MismatchException e) {
       assertThat(e.getMessage()).doesNotContain("\n");
       return;
