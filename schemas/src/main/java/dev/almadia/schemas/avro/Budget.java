@@ -4,7 +4,7 @@ package dev.almadia.schemas.avro;
 /** The steps that one call may still take. A step is about the work for one small value. */
 final class Budget {
   /** A failed attempt throws, which costs as much as many values. */
-  private static final int STEPS_PER_FAILURE = 64;
+  static final int STEPS_PER_FAILURE = 64;
 
   private final String problem;
   private long steps;

@@ -21,6 +21,9 @@ final class Defaults {
   /** Avro's parser takes any string for bytes, a fixed or an enum, so new versions may have one. */
   private final boolean checksOnlyForm;
 
+  /** Why Avro's reader throws on a default that has the right form. */
+  private @Nullable String readerFault;
+
   private Defaults(Output out, Budget budget, boolean checksOnlyForm) {
     this.out = out;
     this.budget = budget;
@@ -57,6 +60,18 @@ final class Defaults {
     }
   }
 
+  /** Why Avro's reader cannot use a default, or null if it can. It pads or cuts that of a fixed. */
+  static @Nullable String readerFault(Type type, Json value, Budget budget) throws Misfit {
+    Defaults defaults = new Defaults(new Output(), budget, true);
+    try {
+      defaults.field(type, value, 0);
+      return defaults.readerFault;
+    } catch (Misfit e) {
+      budget.forgive(e);
+      return e.toMismatch().getMessage();
+    }
+  }
+
   /** Avro takes "NaN" or "1.5" as the default of a float or double. Returns that number. */
   static @Nullable Double quotedNumber(Type type, Json value) {
     if (!type.kind.isFloating()
@@ -84,17 +99,22 @@ final class Defaults {
 
   private void value(Type type, Json value, int level) throws Misfit {
     budget.spend(1 + value.textLength() / 8);
-    if (type.kind != Kind.UNION && !value.is(formOf(type))) {
+    if (type.kind != Kind.UNION && !hasForm(type, value)) {
       throw new Misfit("expected " + Texts.brief(type.name));
     }
     if (checksOnlyForm && value.is(Json.Form.STRING) && type.kind != Kind.UNION) {
+      if (type.kind == Kind.ENUM && !type.positions.containsKey(value.text())) {
+        budget.spend(Budget.STEPS_PER_FAILURE);
+        readerFault = Texts.quoted(value.text()) + " is no symbol of " + Texts.brief(type.name);
+      }
       return;
     }
     switch (type.kind) {
       case NULL -> {}
       case BOOLEAN -> out.writeByte(value.text().equals("true") ? 1 : 0);
       case INT, LONG -> integer(type, value);
-      case FLOAT, DOUBLE -> floating(type, value.text());
+      // Every reader rounds a default, also a whole one.
+      case FLOAT, DOUBLE -> floating(type, value.text() + (value.isInteger() ? ".0" : ""));
       case STRING -> out.writeString(value.text());
       case BYTES, FIXED -> out.writeBinary(type, latin1(value.text()));
       case ENUM -> out.writeSymbol(type, value.text());
@@ -105,10 +125,11 @@ final class Defaults {
     }
   }
 
-  private static Json.Form formOf(Type type) {
-    return type.kind == Kind.INT || type.kind == Kind.LONG
-        ? Json.Form.NUMBER
-        : UnionForms.formOf(type);
+  private static boolean hasForm(Type type, Json value) {
+    return value.is(
+        type.kind == Kind.INT || type.kind == Kind.LONG
+            ? Json.Form.NUMBER
+            : UnionForms.formOf(type));
   }
 
   private void integer(Type type, Json value) throws Misfit {
@@ -135,9 +156,10 @@ final class Defaults {
   private void union(Type type, Json value, int level) throws Misfit {
     budget.spend(type.children.length);
     int start = out.size();
+    String faultBefore = readerFault;
     for (int i = 0; i < type.children.length; i++) {
       try {
-        if (value.is(formOf(type.children[i]))) {
+        if (hasForm(type.children[i], value)) {
           out.writeLong(i);
           value(type.children[i], value, level);
           return;
@@ -145,7 +167,16 @@ final class Defaults {
       } catch (Misfit e) {
         budget.forgive(e);
         out.truncate(start);
+        readerFault = faultBefore;
       }
+    }
+    // Connect writes this for an optional column whose default is NaN.
+    if (checksOnlyForm
+        && value.isNotFinite()
+        && type.children.length > 0
+        && type.children[0].kind.isFloating()) {
+      readerFault = "a union takes no number in quotes";
+      return;
     }
     List<String> names = Arrays.stream(type.children).map(branch -> branch.name).toList();
     throw new Misfit("expected " + Texts.list(names, "or"));

@@ -2,12 +2,12 @@
 package dev.almadia.schemas.avro;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
+import dev.almadia.schemas.JsonSyntax;
 import dev.almadia.schemas.SchemaLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A value in a parsed JSON document. The document is a few flat arrays, because a tree of objects
- * needs 25 times the memory of a text like {@code [{},{},...]}.
+ * A value in a parsed JSON document. The document is a few flat arrays, because Jackson's tree
+ * needs 25 times the memory of a text like {@code [{},{},...]}. That tree also loses either the
+ * sign of -0.0 or the digits of a decimal.
  */
 final class Json {
   /** Parsing a number takes quadratic time. This holds the longest decimal. */
@@ -34,8 +34,11 @@ final class Json {
   /** Each takes 12 bytes. */
   private static final int TOKENS_MAX = 4_000_000;
 
-  private static final JsonFactory PLAIN = factory(false);
-  private static final JsonFactory COMMENTED = factory(true);
+  private static final JsonFactory PLAIN = JsonSyntax.factory(NUMBER_CHARS_MAX);
+  private static final JsonFactory COMMENTED =
+      PLAIN.rebuild().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
+
+  private static final List<String> NOT_FINITE = List.of("NaN", "Infinity", "-Infinity");
 
   enum Form {
     NULL,
@@ -71,18 +74,6 @@ final class Json {
     this.index = index;
   }
 
-  private static JsonFactory factory(boolean hasComments) {
-    return JsonFactory.builder()
-        .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-        .configure(JsonReadFeature.ALLOW_JAVA_COMMENTS, hasComments)
-        .streamReadConstraints(
-            StreamReadConstraints.builder()
-                .maxNameLength(SchemaLimits.RESULT_SIZE)
-                .maxNumberLength(NUMBER_CHARS_MAX)
-                .build())
-        .build();
-  }
-
   static Json ofSchema(String text) throws Misfit {
     return parse(COMMENTED, text, SCHEMA_DEPTH_MAX);
   }
@@ -96,15 +87,13 @@ final class Json {
       Document document = new Document(tokensMax(text));
       read(parser, document, depthMax);
       if (parser.nextToken() != null) {
-        throw invalid(parser.currentTokenLocation(), "more follows after the first value");
+        throw new JsonParseException(
+            parser, "more follows after the first value", parser.currentTokenLocation());
       }
       document.characters.trimToSize();
       return new Json(document, 0);
     } catch (JsonProcessingException e) {
-      // The rest of Jackson's message names its own classes and options.
-      String problem = String.valueOf(e.getOriginalMessage());
-      throw invalid(
-          e.getLocation(), Texts.brief(problem.split(": | \\((?:start|for|not|\\d+, from)", 2)[0]));
+      throw new Misfit(JsonSyntax.problem(e, Texts::brief));
     } catch (IOException e) {
       throw new UncheckedIOException("a string cannot fail to be read", e);
     }
@@ -130,7 +119,7 @@ final class Json {
     do {
       JsonToken token = parser.nextToken();
       if (token == null) {
-        throw invalid(null, "it is empty");
+        throw new JsonParseException(parser, "it is empty");
       }
       if (token.isStructEnd()) {
         document.ends[open[--depth]] = count;
@@ -166,12 +155,6 @@ final class Json {
     };
   }
 
-  private static Misfit invalid(@Nullable JsonLocation place, String problem) {
-    String where =
-        place == null ? "" : " at line " + place.getLineNr() + ", column " + place.getColumnNr();
-    return new Misfit("invalid JSON" + where + ": " + problem);
-  }
-
   Form form() {
     return document.forms[index];
   }
@@ -202,6 +185,11 @@ final class Json {
       }
     }
     return true;
+  }
+
+  /** Whether it is NaN or an infinity, which JSON has only as strings. */
+  boolean isNotFinite() {
+    return is(Form.STRING) && textLength() < 10 && NOT_FINITE.contains(text());
   }
 
   /** The number of an array's items, or of an object's keys. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.schemas.avro;
 
+import dev.almadia.schemas.FloatingPoint;
 import dev.almadia.schemas.SchemaLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -36,10 +37,7 @@ final class Output {
   /** Writes a float or double from its text. */
   void writeFloating(Kind kind, String text) throws Misfit {
     boolean isFloat = kind == Kind.FLOAT;
-    double value = isFloat ? Float.parseFloat(text) : Double.parseDouble(text);
-    if (Double.isInfinite(value) && !text.endsWith("Infinity")) {
-      throw new Misfit("it is outside the range of " + kind.word());
-    }
+    double value = FloatingPoint.parse(text, isFloat, Misfit::new);
     long bits = isFloat ? Float.floatToIntBits((float) value) : Double.doubleToLongBits(value);
     for (int i = 0; i < (isFloat ? 4 : 8); i++) {
       writeByte((int) (bits >>> (8 * i)));

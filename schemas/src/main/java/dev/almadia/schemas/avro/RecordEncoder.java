@@ -28,8 +28,6 @@ final class RecordEncoder {
   /** Java's parsers record a stack trace when they refuse a text. */
   private static final int STEPS_PER_FAILED_CONVERSION = 400;
 
-  private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
-
   private final Output out = new Output();
   private final Budget budget;
   private final Defaults defaults;
@@ -76,9 +74,7 @@ final class RecordEncoder {
       return true;
     }
     if (type.kind.isFloating()) {
-      return value.is(Json.Form.STRING)
-          && value.textLength() < 10
-          && NOT_FINITE.contains(value.text());
+      return value.isNotFinite();
     }
     return value.is(Json.Form.NUMBER)
         && (type.logical instanceof Temporal

@@ -271,6 +271,14 @@ final class Resolution {
       types(pair, path, type, pair.writer.children[position]);
     } else if (field.defaultValue() == null) {
       conflict(pair, path, () -> "the writer lacks this field, and the reader has no default");
+    } else {
+      String fault = Defaults.readerFault(type, field.defaultValue(), budget);
+      if (fault != null) {
+        conflict(
+            pair,
+            path,
+            () -> "the writer lacks this field, and the reader's default is wrong: " + fault);
+      }
     }
   }
 

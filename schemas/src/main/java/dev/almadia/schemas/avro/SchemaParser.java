@@ -5,7 +5,6 @@ import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.SchemaLimits;
 import dev.almadia.schemas.Strictness;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -316,17 +315,12 @@ final class SchemaParser {
     }
   }
 
+  /** Any namespace passes: Debezium makes it of names like shop-db and 2024_orders. */
   private void checkTypeName(String fullName) throws InvalidSchemaException {
     checkLength(fullName);
     checkName(Type.simpleNameOf(fullName), "name");
     if (Kind.primitive(fullName) != null) {
       throw invalid("a type cannot have the name " + Texts.quoted(fullName));
-    }
-    String namespace = Type.namespaceOf(fullName);
-    if (strictness == Strictness.NEW
-        && !namespace.isEmpty()
-        && !Arrays.stream(namespace.split("\\.", -1)).allMatch(SchemaParser::isIdentifier)) {
-      throw notIdentifier("namespace", namespace);
     }
   }
 
@@ -335,7 +329,12 @@ final class SchemaParser {
       throw invalid("each " + what + " must have 1 to 1,000 characters");
     }
     if (strictness == Strictness.NEW && !isIdentifier(name)) {
-      throw notIdentifier(what, name);
+      throw invalid(
+          "the "
+              + what
+              + " "
+              + Texts.quoted(name)
+              + " is invalid; use letters, digits and underscores, and no digit first");
     }
   }
 
@@ -347,16 +346,7 @@ final class SchemaParser {
         return false;
       }
     }
-    return !name.isEmpty();
-  }
-
-  private InvalidSchemaException notIdentifier(String what, String name) {
-    return invalid(
-        "the "
-            + what
-            + " "
-            + Texts.quoted(name)
-            + " is invalid; use letters, digits and underscores, and no digit first");
+    return true;
   }
 
   private void checkLength(String fullName) throws InvalidSchemaException {

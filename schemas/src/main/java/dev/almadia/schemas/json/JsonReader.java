@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.schemas.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import dev.almadia.schemas.JsonSyntax;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.SchemaLimits;
 import java.io.ByteArrayOutputStream;
@@ -31,16 +29,7 @@ final class JsonReader {
   private static final int SCALE = 1_000_000_000;
 
   private static final ObjectMapper MAPPER =
-      new ObjectMapper(
-              JsonFactory.builder()
-                  // The table of names would be shared by all users, and refuses collisions.
-                  .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-                  .streamReadConstraints(
-                      StreamReadConstraints.builder()
-                          .maxNumberLength(DIGITS)
-                          .maxNameLength(SchemaLimits.RESULT_SIZE)
-                          .build())
-                  .build())
+      new ObjectMapper(JsonSyntax.factory(DIGITS))
           .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
           .configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false);
 
@@ -85,14 +74,7 @@ final class JsonReader {
     if (e instanceof StreamConstraintsException || !(e instanceof JsonProcessingException syntax)) {
       return new MismatchException("", "a number has more than 400 digits, or a huge exponent");
     }
-    // The rest of Jackson's message names its own settings.
-    String problem =
-        syntax.getOriginalMessage().split(": enable | \\((?:start marker|for |not recog)", 2)[0];
-    JsonLocation at = syntax.getLocation();
-    // A record is often one line of a file, whose number the caller adds.
-    String line = at == null || at.getLineNr() <= 1 ? "" : "line " + at.getLineNr() + ", ";
-    String place = at == null ? "" : " (" + line + "column " + at.getColumnNr() + ")";
-    return new MismatchException("", "it is not JSON: " + Words.line(problem) + place);
+    return new MismatchException("", JsonSyntax.problem(syntax, Words::line));
   }
 
   private static final class TooLarge extends IOException {

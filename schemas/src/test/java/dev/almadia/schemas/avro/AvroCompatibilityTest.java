@@ -5,12 +5,19 @@ import static dev.almadia.schemas.avro.AvroTexts.field;
 import static dev.almadia.schemas.avro.AvroTexts.parse;
 import static dev.almadia.schemas.avro.AvroTexts.record;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.almadia.schemas.Comparison;
 import dev.almadia.schemas.SchemaLimits;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.apache.avro.Schema;
+import org.apache.avro.generic.GenericData;
+import org.apache.avro.generic.GenericDatumReader;
+import org.apache.avro.io.DecoderFactory;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AvroCompatibilityTest {
   private static final String ID = field("id", "'int'");
@@ -111,5 +118,57 @@ class AvroCompatibilityTest {
         IntStream.range(0, 150).mapToObj(i -> field("f" + i, "'int'")).toArray(String[]::new);
 
     assertThat(read(record("R", fields), record("R")).conflicts()).hasSize(SchemaLimits.FINDINGS);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          ENUM                                 | 'A'       | true
+          ENUM                                 | 'a'       | false
+          [ENUM,'null']                        | 'a'       | false
+          [ENUM,'string']                      | 'a'       | false
+          ['null',ENUM]                        | 'A'       | true
+          {'type':'array','items':ENUM}        | ['A','a'] | false
+          {'type':'map','values':ENUM}         | {'k':'a'} | false
+          'int'                                | '1'       | false
+          'string'                             | null      | false
+          'double'                             | 'NaN'     | true
+          ['double','null']                    | 'NaN'     | false
+          {'type':'fixed','name':'F','size':2} | ''        | true
+          {'type':'record','name':'I','fields':[{'name':'e','type':ENUM,'default':'a'}]} | {} | false
+          """)
+  void aNewFieldNeedsADefaultThatAvrosReaderCanUse(String type, String value, boolean isUsable)
+      throws Exception {
+    String writer = AvroTexts.json(record("R"));
+    String reader =
+        record("R", field("f", type, value))
+            .replace("ENUM", "{'type':'enum','name':'E','symbols':['A']}");
+    GenericDatumReader<Object> avro =
+        new GenericDatumReader<>(
+            new Schema.Parser().parse(writer),
+            new Schema.Parser().setValidateDefaults(false).parse(AvroTexts.json(reader)),
+            new GenericData().setFastReaderEnabled(false));
+
+    Throwable failure =
+        catchThrowable(
+            () -> avro.read(null, DecoderFactory.get().binaryDecoder(new byte[0], null)));
+
+    assertThat(failure == null).isEqualTo(isUsable);
+    assertThat(AvroTexts.existing(reader).read(parse(writer), false).conflicts())
+        .hasSize(isUsable ? 0 : 1);
+  }
+
+  @Test
+  void aTableOfDebeziumTakesAColumnWhateverItsNamespaceAndOlderDefaults() throws Exception {
+    String name = "shop-db.public.2024_orders$.Value";
+    String rate = field("rate", "['double','null']", "'NaN'");
+    String state = field("state", "{'type':'enum','name':'E','symbols':['A']}", "''");
+    String price = field("price", "[" + decimal(9, 2) + ",'null']", "'\\u0000'");
+
+    assertThat(read(record(name, rate, state, price), record(name, rate, state)).conflicts())
+        .isEmpty();
   }
 }

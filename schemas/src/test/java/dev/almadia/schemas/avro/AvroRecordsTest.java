@@ -44,6 +44,7 @@ class AvroRecordsTest {
           """
           'long'                        | feffffffffffffffff01 | 9223372036854775807
           'float'                       | cdcccc3d             | 0.1
+          'double'                      | 0000000000000080     | -0.0
           'double'                      | 000000000000f0ff     | '-Infinity'
           'bytes'                       | 04 fbff              | '+/8='
           'string'                      | 0a c3a9 0a 22 01     | 'é\\n\\'\\u0001'
@@ -121,15 +122,20 @@ class AvroRecordsTest {
           ORDER                 | {'id':1,'note':1}            | /note: the schema has no such field
           ORDER                 | {'id':1,'id':1}              | /id: the field appears twice
           ORDER                 | {'id':1,'tags':{'a/b':[0]}}  | /tags/a~1b/0: expected boolean
-          ORDER                 | {'id':1} {}                  | invalid JSON at line 1, column 10: more follows
-          ORDER                 | {'id':1 /* no */}            | invalid JSON at line 1, column 9
+          ORDER                 | {'id':1} {}                  | it is not JSON: more follows after the first value (column 10)
+          ORDER                 | {'id':1 /* no */}            | it is not JSON: Unexpected character ('/' (code 47)): maybe a (non-standard) comment? (column 9)
           INTS                  | {'k':1,'k':2}                | /k: the key appears twice
           'int'                 | 2147483648                   | it is outside the range of int
           'long'                | 9223372036854775808          | expected long
           'long'                | 1.5                          | expected long
           'long'                | 1e999999999                  | expected long
           'long'                | 1e99999999999                | expected long
-          'float'               | 1e39                         | it is outside the range of float
+          'float'               | 1e39                         | the number is out of the range of float
+          'float'               | 3.402824e38                  | the number is out of the range of float
+          'float'               | 1e-50                        | the number is out of the range of float
+          'double'              | 1e-400                       | the number is out of the range of double
+          'float'               | 16777217                     | a float would change this whole number
+          'double'              | 9007199254740993             | a double would change this whole number
           'string'              | '\\ud800'                    | the string has half of a surrogate pair
           'bytes'               | '!'                          | expected bytes in base64
           ['null','long']       | 'x'                          | expected null or long
@@ -215,5 +221,12 @@ class AvroRecordsTest {
     assertThat(hex(schema.encode("{\"f\":1}", List.of()))).isEqualTo("02");
     assertThatThrownBy(() -> schema.encode("{}", List.of()))
         .hasMessage("/f: the field is missing, and its default does not fit its type");
+  }
+
+  @Test
+  void aWholeDefaultIsRoundedAsReadersRoundIt() throws Exception {
+    ParsedSchema schema = parse(record("R", field("f", "'float'", "16777217")));
+
+    assertThat(hex(schema.encode("{}", List.of()))).isEqualTo("0000804b");
   }
 }

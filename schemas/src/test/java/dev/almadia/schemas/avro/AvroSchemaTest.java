@@ -206,7 +206,6 @@ class AvroSchemaTest {
           {'name':'f','type':'R','default':{}}                    | more than 100 levels
           {'name':'f','type':{'type':'array','items':'int'},'default':[1,true]}         | /1: expected int
           {'name':'f','type':{'type':'enum','name':'E','symbols':['A'],'default':'B'}}  | 'B' is not one of the symbols
-          {'name':'f','type':{'type':'fixed','name':'my-db.F','size':1}}                | the namespace 'my-db' is invalid
           {'name':'f-1','type':'int'}                             | R: the field 'f-1' is invalid
           """)
   void onlyANewVersionIsRefusedForWhatOldRegistriesTook(String fieldText, String problem)
@@ -232,7 +231,7 @@ class AvroSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-          {'type':                                 | invalid JSON at line 1, column 9
+          {'type':                                 | (column 9)
           'int' 'int'                              | more follows after the first value
           /* nothing */                            | it is empty
           7                                        | a type must be a name, an object or an array

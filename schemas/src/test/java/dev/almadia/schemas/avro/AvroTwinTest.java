@@ -17,9 +17,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaCompatibility;
 import org.apache.avro.SchemaFormatter;
+import org.apache.avro.SchemaParseException;
 import org.apache.avro.generic.GenericData;
 import org.apache.avro.generic.GenericDatumReader;
 import org.apache.avro.generic.GenericDatumWriter;
@@ -58,6 +60,16 @@ class AvroTwinTest {
     new GenericDatumReader<>(type, type, new GenericData().setFastReaderEnabled(false))
         .read(null, decoder);
     assertThat(decoder.isEnd()).isTrue();
+  }
+
+  /** Confluent's deserializers take any namespace too. */
+  private static void parseWithAnyNamespace(String text) {
+    try {
+      new Schema.Parser().parse(text);
+    } catch (SchemaParseException e) {
+      assertThat(e).hasMessageStartingWith("Namespace part");
+      new Schema.Parser(NameValidator.NO_VALIDATION).parse(text);
+    }
   }
 
   private static String mutate(String text, Random random) {
@@ -158,7 +170,7 @@ class AvroTwinTest {
         assertThat(again.text()).isEqualTo(schema.text());
         assertThat(again.identity()).isEqualTo(schema.identity());
         if (strictness == Strictness.NEW) {
-          new Schema.Parser().parse(schema.text());
+          parseWithAnyNamespace(schema.text());
         }
       }
     }
