@@ -32,6 +32,11 @@ final class Regex {
   /** Of the longest class. Java tests its members one by one. */
   private int members;
 
+  /** What its property escapes would add to its length if they were written as ranges. */
+  private int propertyCharacters;
+
+  private boolean hasDotFlag;
+
   Regex(String text) {
     this.text = text;
     try {
@@ -44,6 +49,11 @@ final class Regex {
 
   String text() {
     return text;
+  }
+
+  /** Its characters, with the ranges of its properties. */
+  int size() {
+    return text.length() + propertyCharacters;
   }
 
   /** Why it cannot run. */
@@ -95,15 +105,18 @@ final class Regex {
       }
       followsCount = isCount || (!isInClass && (token.charAt(0) == '(' || token.equals("|")));
       java.append(isInClass ? inClass(token) : outside(token));
-      members = isInClass ? Math.max(members, at - classStart) : members;
-      classStart = isInClass ? (token.equals("]") ? -1 : classStart) : token.equals("[") ? at : -1;
+      int position = at + propertyCharacters;
+      members = isInClass ? Math.max(members, position - classStart) : members;
+      classStart =
+          isInClass ? (token.equals("]") ? -1 : classStart) : token.equals("[") ? position : -1;
       at += token.length();
     }
     return java.toString();
   }
 
-  private static String outside(String token) {
+  private String outside(String token) {
     if (token.equals("|") || token.charAt(0) == '(') {
+      hasDotFlag |= token.matches("\\(\\?[a-zA-Z]*[sd][a-zA-Z-]*[:)]");
       // Java's names of groups have no underscores.
       return token.replace("?P<", "?<").replace("_", "U") + TICK;
     }
@@ -113,12 +126,14 @@ final class Regex {
     return switch (token) {
       case "[]" -> "[^\\s\\S]";
       case "[^]" -> "[\\s\\S]";
+      // Java's dot also stops at U+0085.
+      case "." -> hasDotFlag ? "." : "[^\\n\\r\\x{2028}\\x{2029}]";
       case "{" -> "\\{";
       default -> escape(token);
     };
   }
 
-  private static String inClass(String token) {
+  private String inClass(String token) {
     return switch (token) {
       case "[", "&" -> "\\" + token;
       case "\\b" -> "\\x08";
@@ -126,15 +141,28 @@ final class Regex {
     };
   }
 
-  private static String escape(String token) {
+  private String escape(String token) {
+    if (token.startsWith("\\p{") || token.startsWith("\\P{")) {
+      return property(token);
+    }
     return switch (token) {
       case "\\s" -> "[\\s\\p{Z}\\x{feff}]";
       case "\\S" -> "[^\\s\\p{Z}\\x{feff}]";
       case "\\0" -> "\\x00";
       case "\\v" -> "\\x0b";
-      case "\\p{Letter}", "\\P{Letter}" -> token.replace("Letter", "L");
       default -> token.startsWith("\\u{") ? "\\x" + token.substring(2) : token;
     };
+  }
+
+  private String property(String token) {
+    String java = UnicodeProperties.translate(token);
+    int characters = java.split("\\\\x", -1).length - 1;
+    propertyCharacters += characters;
+    members = Math.max(members, characters);
+    if (size() > CHARACTERS) {
+      throw refusal("It has more than 10,000 characters with the ranges of its properties");
+    }
+    return java;
   }
 
   private PatternSyntaxException refusal(String reason) {

@@ -105,4 +105,36 @@ class RegexTest {
       assertThat(new Regex(text).fault()).as(text).isNotNull();
     }
   }
+
+  @Test
+  void aPropertyHasTheMembersThatJavaScriptGivesIt() {
+    String[][] properties = {
+      {"Alphabetic", "é", "1"},
+      {"Lowercase_Letter", "é", "É"},
+      {"General_Category=Decimal_Number", "٣", "a"},
+      {"Extended_Pictographic", "😀", "1"},
+      {"Emoji", "1", "a"},
+      {"ID_Start", "é", "ⸯ"},
+      {"Script_Extensions=Hiragana", "ー", "a"},
+      {"scx=Ogham", "ᚁ", "a"},
+    };
+    for (String[] property : properties) {
+      String pattern = "^\\p{@}\\P{@}[_\\p{@}][^_\\p{@}][^\\P{@}]$".replace("@", property[0]);
+      assertThat(finds(pattern, (property[1] + property[2]).repeat(2) + property[1]))
+          .as(pattern)
+          .isTrue();
+    }
+  }
+
+  @Test
+  void theRangesOfPropertiesCountTowardsTheLength() {
+    assertThat(new Regex("\\p{Emoji}".repeat(100)).fault()).contains("more than 10,000");
+  }
+
+  @Test
+  void aDotStopsOnlyAtTheLineEndsOfJavaScript() {
+    assertThat(finds("^.$", "\u0085")).isTrue();
+    assertThat(finds(".", "\n\r\u2028\u2029")).isFalse();
+    assertThat(finds("(?s)^.$", "\n")).isTrue();
+  }
 }
