@@ -72,10 +72,10 @@ final class Compiler {
   Regex pattern(String text, Json place) throws InvalidSchemaException {
     Regex pattern = patterns.get(text);
     if (pattern == null) {
-      steps.take(500 + 100L * text.length());
       pattern = new Regex(text);
+      steps.take(500 + 100L * pattern.size());
       patterns.put(text, pattern);
-      patternCharacters += text.length();
+      patternCharacters += pattern.size();
     }
     if (isNew && pattern.fault() != null) {
       throw invalid(place, pattern.fault());
@@ -170,10 +170,10 @@ final class Compiler {
 
   private static void anchor(Node node, Resource resource, Json json, Map<String, Json> keywords) {
     Draft draft = resource.draft;
+    // Connect's converter marks a recursive struct with draft 4's keyword, and names no draft.
+    String id = string(keywords, draft != Draft.V4 && keywords.containsKey("$id") ? "$id" : "id");
     String plain =
-        draft.isAtLeast(Draft.V2019)
-            ? string(keywords, "$anchor")
-            : Uris.decode(Uris.fragment(string(keywords, draft == Draft.V4 ? "id" : "$id")));
+        draft.isAtLeast(Draft.V2019) ? string(keywords, "$anchor") : Uris.decode(Uris.fragment(id));
     if (!plain.isEmpty()) {
       resource.anchors.putIfAbsent(plain, node);
     }

@@ -183,16 +183,24 @@ final class Containers {
             Inclusion.conflict(
                 path.to(name),
                 () ->
-                    "the reader requires this property without a default, but the writer may omit it"));
+                    "the reader requires this property without a valid default, but the writer may omit it"));
       }
     }
     return conflicts;
   }
 
+  /** A reader that fills in a default which the property forbids still refuses the record. */
   private boolean hasDefault(Node owner, String name) {
-    Set<Node> schemas = new HashSet<>();
-    tools.approximations.flatten(tools.none.and(List.of(owner)).property(name), schemas);
-    return schemas.stream().anyMatch(node -> node.hasDefault);
+    Set<Node> schemas = new LinkedHashSet<>();
+    List<Rule> rules =
+        tools.approximations.flatten(tools.none.and(List.of(owner)).property(name), schemas);
+    for (Node node : schemas) {
+      Json value = node.defaultValue;
+      if (value != null) {
+        return rules.stream().allMatch(rule -> tools.emptiness.accepts(rule, value, false));
+      }
+    }
+    return false;
   }
 
   private List<Conflict> dependent(Rule.Dependent reader, Facts writer, Path path) {

@@ -7,7 +7,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Proves that facts allow no value, or only a few. False and null mean that it found no proof. */
@@ -18,10 +17,14 @@ final class Emptiness {
   private static final List<Json> LITERALS =
       new Json(JsonNodeFactory.instance.arrayNode().addNull().add(true).add(false)).items();
 
+  private record Search(List<Node> nodes, int depth) {}
+
   private final Steps steps;
   private final Validator validator;
   private final Facts none;
   private final Map<Node, Rule> negations = new HashMap<>();
+  private final Map<Node, Facts> alternatives = new HashMap<>();
+  private final Map<Search, Boolean> searches = new HashMap<>();
 
   Emptiness(Steps steps, boolean hasFixedTargets, Facts none) {
     this.steps = steps;
@@ -65,20 +68,13 @@ final class Emptiness {
     }
   }
 
-  /**
-   * @param covers proves that a node accepts all values of some facts
-   */
-  boolean isEmpty(Facts facts, BiPredicate<Node, Facts> covers) {
-    if (contradict(facts, DEPTH)) {
-      return true;
-    }
-    Facts settled = facts.settled();
-    return facts.excluded.stream().anyMatch(node -> covers.test(node, settled));
+  boolean contradict(Facts facts) {
+    return contradict(facts, DEPTH);
   }
 
   private boolean contradict(Facts facts, int depth) {
     steps.take(10);
-    if (facts.types == 0) {
+    if (facts.types == 0 || facts.forbidsNameOf(facts)) {
       return true;
     }
     List<Json> values = values(facts);
@@ -92,7 +88,9 @@ final class Emptiness {
     for (int place = 0; mayExist && depth > 2 && place < facts.open.size(); place++) {
       mayExist = false;
       for (int number = 0; !mayExist && number < facts.cases(place); number++) {
-        mayExist = !contradict(facts.inCase(place, number), depth - 1 - place);
+        mayExist =
+            !differInNames(facts, place, number)
+                && !contradict(facts.inCase(place, number), depth - 1 - place);
       }
     }
     return !mayExist;
@@ -108,11 +106,40 @@ final class Emptiness {
     }
     if (type == Types.OBJECT && depth > 0) {
       return facts.required().stream()
-          .anyMatch(name -> contradict(none.and(facts.property(name)), depth - 1));
+          .anyMatch(name -> allowNothing(facts.property(name), depth - 1));
     }
     return type == Types.ARRAY
         && depth > 0
         && facts.size(type, false) > 0
-        && contradict(none.and(facts.item(0)), depth - 1);
+        && allowNothing(facts.item(0), depth - 1);
+  }
+
+  /** A oneOf is compared pair by pair. This settles most pairs without combining their facts. */
+  private boolean differInNames(Facts facts, int place, int number) {
+    if (!(facts.open.get(place) instanceof Rule.Choice choice)) {
+      return false;
+    }
+    Facts other =
+        alternatives.computeIfAbsent(choice.nodes().get(number), node -> none.and(List.of(node)));
+    return facts.forbidsNameOf(other) || other.forbidsNameOf(facts);
+  }
+
+  /** Searches a definition once, however many properties refer to it. */
+  private boolean allowNothing(List<Node> nodes, int depth) {
+    steps.take(10 + 4L * nodes.size());
+    Search search = new Search(nodes.stream().map(Emptiness::target).toList(), depth);
+    Boolean isEmpty = searches.get(search);
+    if (isEmpty == null) {
+      steps.take(100); // For the memory.
+      isEmpty = contradict(none.and(nodes), depth);
+      searches.put(search, isEmpty);
+    }
+    return isEmpty;
+  }
+
+  private static Node target(Node node) {
+    return node.rules.size() == 1 && node.rules.get(0) instanceof Rule.Also also
+        ? also.node()
+        : node;
   }
 }

@@ -159,6 +159,12 @@ final class Facts {
     return null;
   }
 
+  /** Whether both can only share objects, and the other requires a name that these cannot have. */
+  boolean forbidsNameOf(Facts other) {
+    Set<String> names = (types & other.types) == Types.OBJECT ? possibleNames() : null;
+    return names != null && !names.containsAll(other.required());
+  }
+
   /** The fewest or the most characters, items or properties. */
   long size(int subject, boolean isUpper) {
     long least = subject == Types.OBJECT ? required().size() : 0;

@@ -112,9 +112,10 @@ final class Inclusion {
         more.subList(0, Math.min(more.size(), SchemaLimits.FINDINGS - conflicts.size())));
   }
 
-  private boolean isEmpty(Facts facts) {
-    return tools.emptiness.isEmpty(
-        facts, (node, settled) -> exact.covers(node, settled, Path.ROOT).isEmpty());
+  /** Whether all values match a schema that they must not match, so that there are none. */
+  private boolean isExcluded(Facts facts) {
+    Facts settled = facts.settled();
+    return facts.excluded.stream().anyMatch(node -> covers(node, settled, Path.ROOT).isEmpty());
   }
 
   boolean isCertain(Node reader, List<Node> writer) {
@@ -139,7 +140,12 @@ final class Inclusion {
     List<Conflict> conflicts =
         values != null ? checkValues(rule, values, path) : derive(rule, writer, path);
     if (values == null && !conflicts.isEmpty()) {
-      conflicts = isEmpty(writer) ? List.of() : proveByCases(rule, writer, path, conflicts);
+      conflicts =
+          tools.emptiness.contradict(writer)
+              ? List.of()
+              : proveByCases(rule, writer, path, conflicts);
+      // This comes last, because it takes a proof for each other alternative of a oneOf.
+      conflicts = conflicts.isEmpty() || exact.isExcluded(writer) ? List.of() : conflicts;
     }
     tools.depth--;
     return conflicts;
@@ -261,7 +267,7 @@ final class Inclusion {
       Facts both = excluded.contains(tools.sameness.twin(node)) ? null : writer.and(List.of(node));
       if (both != null && both.types != 0) {
         sameType.add(node);
-        if (!tools.emptiness.isEmpty(both, (other, facts) -> false)) {
+        if (!tools.emptiness.contradict(both)) {
           near.add(node);
         }
       }
@@ -306,8 +312,9 @@ final class Inclusion {
 
   /** Whether no value of the writer matches the node. */
   private boolean excludes(Facts writer, Node node) {
+    Facts both = writer.and(List.of(node));
     return writer.excluded.stream().anyMatch(other -> tools.sameness.of(node, other))
-        || tools.emptiness.isEmpty(
-            writer.and(List.of(node)), (other, facts) -> covers(other, facts, Path.ROOT).isEmpty());
+        || tools.emptiness.contradict(both)
+        || isExcluded(both);
   }
 }

@@ -43,7 +43,7 @@ final class Keywords {
       return json.is(Types.BOOLEAN) && !json.isTrue() ? Node.NOTHING.rules : List.of();
     }
     steps.take(100);
-    node.hasDefault = keywords.containsKey("default");
+    node.defaultValue = keywords.get("default");
     for (String keyword : List.of("$ref", "$recursiveRef", "$dynamicRef")) {
       Json address = get(keyword, Types.STRING);
       if (address != null) {

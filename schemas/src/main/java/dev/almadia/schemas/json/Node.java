@@ -14,7 +14,7 @@ final class Node {
   final @Nullable Resource resource;
 
   List<Rule> rules = List.of();
-  boolean hasDefault;
+  @Nullable Json defaultValue;
 
   /** Made at the first use. It is volatile because threads share nodes; two may both make it. */
   volatile @Nullable Schema translation;

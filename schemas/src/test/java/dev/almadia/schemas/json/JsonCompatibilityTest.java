@@ -128,8 +128,9 @@ class JsonCompatibilityTest {
     String defaulted = required.replace("'string'", "'string','default':''");
     assertThat(conflicts(closed(ID), required))
         .containsExactly(
-            "/note: the reader requires this property without a default, but the writer may omit it");
+            "/note: the reader requires this property without a valid default, but the writer may omit it");
     assertThat(conflicts(closed(ID), defaulted)).isEmpty();
+    assertThat(conflicts(closed(ID), defaulted.replace("''", "null"))).hasSize(1);
     assertThat(
             conflicts(
                 "{'oneOf':[{'type':'null'}," + closed(ID) + "]}",
@@ -304,5 +305,40 @@ class JsonCompatibilityTest {
             "/old: the writer allows this property, but the reader does not");
     assertThat(conflicts(closed(ID + "," + list(500, i -> "'p" + i + "':{}")), closed(ID)))
         .hasSize(SchemaLimits.FINDINGS);
+  }
+
+  @Test
+  void aRecursiveStructOfConnectTakesAColumn() {
+    String table =
+        "{'type':'object','id':'#id1','title':'shop-db.public.orders.Value',"
+            + "'additionalProperties':false,'properties':{%s'parent':{'$ref':'#id1'},"
+            + "'price':{'type':'number','connect.type':'bytes','default':'AA=='}}}";
+    String before = table.formatted("");
+    String after =
+        table.formatted("'note':{'connect.index':2,'oneOf':[{'type':'null'},{'type':'string'}]},");
+
+    assertThat(conflicts(before, after)).isEmpty();
+    assertThat(conflicts(after, before)).isNotEmpty();
+  }
+
+  @Test
+  void aDefinitionThatManyAlternativesShareTakesAProperty() {
+    String action =
+        "{'type':'object','additionalProperties':false,'required':['user','action','e%1$d'],"
+            + "'properties':{'user':{'$ref':'#/$defs/user'},'action':{'const':%2$d},'e%1$d':{}}}";
+    String events =
+        "{'oneOf':["
+            + Texts.list(40, e -> "{'oneOf':[" + Texts.list(3, a -> action.formatted(e, a)) + "]}")
+            + "],'$defs':{'user':{'type':'object','additionalProperties':false,'required':["
+            + Texts.list(40, i -> "'p" + i + "'")
+            + "],'properties':{@"
+            + Texts.list(40, i -> "'p" + i + "':{'type':'string'}")
+            + "}}}}";
+    String before = events.replace("@", "");
+    String after = events.replace("@", "'note':{'type':'string'},");
+
+    assertThat(conflicts(before, after)).isEmpty();
+    assertThat(conflicts(after, before))
+        .containsExactly("/user/note: the writer allows this property, but the reader does not");
   }
 }
