@@ -11,6 +11,7 @@ import dev.almadia.v1.CheckCompatibilityRequest;
 import dev.almadia.v1.CheckCompatibilityResponse;
 import dev.almadia.v1.Compatibility;
 import dev.almadia.v1.CompatibilityPolicy;
+import dev.almadia.v1.RegisterSchemaRequest;
 import dev.almadia.v1.SubjectConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +33,9 @@ public final class Compatibilities {
   private final List<String> conflicts = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
 
+  /** Whether a registration of the checked key schema would add no version. */
+  private boolean isKnown;
+
   public Compatibilities(Registry registry, ParsedSchemas cache, String subject, SubjectUse use) {
     this.use = use;
     this.registry = registry;
@@ -43,6 +47,15 @@ public final class Compatibilities {
     int number = request.getVersion();
     Subject subject = registry.subject(config.getSubject());
     boolean isMissing = subject == null || !subject.isLive();
+    var same =
+        RegisterSchemaRequest.newBuilder()
+            .setSubject(config.getSubject())
+            .setSchema(request.getSchema().toBuilder().clearId());
+    isKnown =
+        use.prefixesKeys()
+            && !new Registrations(registry, cache, same.build())
+                .known()
+                .equals(Decision.accept(Optional.empty()));
     return SubjectNames.check(config.getSubject())
         .then(ok -> Candidate.next(registry, cache, config.getSubject(), request.getSchema()))
         .then(
@@ -102,7 +115,7 @@ public final class Compatibilities {
       Candidate candidate,
       List<Map.Entry<Integer, StoredVersion>> versions,
       List<Map.Entry<Integer, StoredVersion>> plainVersions) {
-    if (use.prefixesKeys() && isFurtherSchema(candidate)) {
+    if (use.prefixesKeys() && !isKnown && isFurtherSchema(candidate)) {
       warnings.add(NEW_KEY_PREFIX);
     }
     Annotations previous =
@@ -154,10 +167,9 @@ public final class Compatibilities {
 
   private boolean isFurtherSchema(Candidate candidate) {
     Subject subject = registry.subject(config.getSubject());
-    Ranking ranking = new Ranking(registry, candidate, false);
+    Ranking ranking = new Ranking(registry, cache, candidate, false);
     int id = ranking.shared().map(StoredSchema::getId).orElse(0);
     return subject != null
-        && ranking.best(subject, version -> !version.getValue().getDeleted()).isEmpty()
         && subject.versions().values().stream().anyMatch(version -> version.getId() != id);
   }
 

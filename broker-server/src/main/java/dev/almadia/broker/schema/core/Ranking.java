@@ -2,14 +2,19 @@
 package dev.almadia.broker.schema.core;
 
 import com.google.common.base.Suppliers;
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
+import dev.almadia.schemas.ParsedSchema;
 import dev.almadia.v1.SchemaVersion;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -37,14 +42,16 @@ final class Ranking {
   private record Match(Map.Entry<Integer, StoredVersion> version, StoredSchema schema, Fit fit) {}
 
   private final Registry registry;
+  private final ParsedSchemas cache;
   private final Candidate candidate;
   private final StoredSchema sent;
   private final boolean normalizes;
   private final Supplier<Spelling> spelling;
   private final Map<Integer, Integer> closenessById = new HashMap<>();
 
-  Ranking(Registry registry, Candidate candidate, boolean normalizes) {
+  Ranking(Registry registry, ParsedSchemas cache, Candidate candidate, boolean normalizes) {
     this.registry = registry;
+    this.cache = cache;
     this.candidate = candidate;
     this.sent = candidate.stored();
     this.normalizes = normalizes;
@@ -61,21 +68,18 @@ final class Ranking {
   /** The best of the wanted versions that have the request's content. */
   Optional<SchemaVersion> best(
       Subject subject, Predicate<Map.Entry<Integer, StoredVersion>> isWanted) {
-    return best(subject, isWanted, other -> candidate.hasContentOf(registry, other));
+    return best(
+        subject, isWanted, other -> candidate.hasContentOf(registry, other) || isNormalized(other));
   }
 
   Optional<SchemaVersion> best(
       Subject subject,
       Predicate<Map.Entry<Integer, StoredVersion>> isWanted,
       Predicate<StoredSchema> hasContent) {
-    Annotations own = Annotations.of(sent).normal();
-    Annotations inherited = Annotations.of(sent).inheriting(registry, subject).normal();
     List<Match> matches =
         subject.versions().entrySet().stream()
             .filter(isWanted.and(version -> hasContent.test(schemaOf(version))))
-            .map(
-                version ->
-                    new Match(version, schemaOf(version), fit(subject, version, own, inherited)))
+            .map(matcher(subject))
             .filter(match -> match.fit() != Fit.NONE)
             .toList();
     Comparator<Match> byCloseness = Comparator.comparing(match -> closeness(match.schema()));
@@ -94,32 +98,42 @@ final class Ranking {
         .map(match -> SchemaQueries.shown(registry, subject.name(), match.version(), true));
   }
 
-  private Fit fit(
-      Subject subject,
-      Map.Entry<Integer, StoredVersion> version,
-      Annotations own,
-      Annotations inherited) {
-    Annotations stored = Annotations.of(schemaOf(version)).normal();
-    if (stored.equals(own)) {
-      return Fit.SAME;
-    }
+  /**
+   * Confluent's "normalize" respells the options of Connect's converter, which changes an identity.
+   */
+  private boolean isNormalized(StoredSchema other) {
+    ByteString normal = candidate.parsed().normalIdentity();
+    return normalizes
+        && !normal.equals(candidate.parsed().identity())
+        && Set.copyOf(other.getReferencesList()).equals(Set.copyOf(sent.getReferencesList()))
+        && cache
+            .get(registry, other)
+            .map(ParsedSchema::normalIdentity)
+            .equals(Decision.accept(normal));
+  }
+
+  private Function<Map.Entry<Integer, StoredVersion>, Match> matcher(Subject subject) {
+    Annotations own = Annotations.of(sent).withoutNumber();
+    Annotations inherited = Annotations.of(sent).inheriting(registry, subject).withoutNumber();
+    String number = Annotations.of(sent).number();
     // A registration corrects a wrong number, and its retry must find the version that it made.
-    String number = own.number();
-    boolean isRetry =
-        version.equals(subject.latest())
-            && !stored.number().isEmpty()
-            && !number.equals(Integer.toString(Registrations.nextNumber(subject)));
-    if (!isRetry && !List.of("", stored.number(), version.getKey().toString()).contains(number)) {
-      return Fit.NONE;
-    }
-    Annotations bare = stored.withoutNumber();
-    if (bare.equals(own.withoutNumber())) {
-      return Fit.SAME_BUT_FOR_NUMBER;
-    }
-    if (bare.equals(inherited.withoutNumber())) {
-      return Fit.INHERITED;
-    }
-    return bare.equals(Annotations.of(sent).or(bare).withoutNumber()) ? Fit.NOT_SENT : Fit.NONE;
+    Map.Entry<Integer, StoredVersion> corrected =
+        number.equals(Integer.toString(Registrations.nextNumber(subject)))
+            ? null
+            : subject.latest();
+    return version -> {
+      StoredSchema schema = schemaOf(version);
+      Annotations stored = Annotations.of(schema).withoutNumber();
+      String its = Annotations.of(schema).number();
+      boolean fits =
+          (sent.getMetadataJson().isEmpty() || own.metadata().equals(stored.metadata()))
+              && (sent.getRuleSetJson().isEmpty() || own.rules().equals(stored.rules()))
+              && (List.of("", its, version.getKey().toString()).contains(number)
+                  || (version.equals(corrected) && !its.isEmpty()));
+      Fit same = number.equals(its) ? Fit.SAME : Fit.SAME_BUT_FOR_NUMBER;
+      Fit other = stored.equals(inherited) ? Fit.INHERITED : Fit.NOT_SENT;
+      return new Match(version, schema, !fits ? Fit.NONE : stored.equals(own) ? same : other);
+    };
   }
 
   private boolean mayHaveCreated(Subject subject, Match match) {
@@ -139,7 +153,7 @@ final class Ranking {
           Spelling own = spelling.get();
           Spelling its = other.getText().equals(sent.getText()) ? own : Spelling.of(other);
           return score(
-              other.getIdentity().equals(sent.getIdentity()),
+              other.getIdentity().equals(sent.getIdentity()) || isNormalized(other),
               Annotations.of(sent).or(stored).equals(stored),
               normalizes ? its.isSorted() : its.order().equals(own.order()),
               normalizes ? its.fullNames() > 0 : its.fullNames() == own.fullNames(),

@@ -54,7 +54,7 @@ public final class Registrations {
   }
 
   private Ranking ranking(Candidate candidate) {
-    return new Ranking(registry, candidate, request.getNormalize() || config.getNormalize());
+    return new Ranking(registry, cache, candidate, request.getNormalize() || config.getNormalize());
   }
 
   public Decision<Change<RegisterSchemaResponse>> register(long nowMs, SubjectUse use) {

@@ -129,7 +129,7 @@ public final class SchemaQueries {
       LookupSchemaRequest request, Subject subject, Candidate candidate) {
     boolean normalizes =
         request.getNormalize() || SubjectConfigs.effective(registry, subject.name()).getNormalize();
-    Ranking ranking = new Ranking(registry, candidate, normalizes);
+    Ranking ranking = new Ranking(registry, cache, candidate, normalizes);
     Predicate<Map.Entry<Integer, StoredVersion>> isWanted =
         version -> request.getIncludeDeleted() || !version.getValue().getDeleted();
     return ranking

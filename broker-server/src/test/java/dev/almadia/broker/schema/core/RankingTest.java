@@ -210,6 +210,18 @@ class RankingTest {
   }
 
   @Test
+  void normalizeFindsTheRespeltOptionsOfConnect() {
+    String text = "message A { int32 a = 1 [(confluent.field_meta) = { params: %s }]; }";
+    store("s", proto(text.formatted("{ key: 'connect.type', value: 'int16' }")));
+    request.setNormalize(true);
+    assertThat(
+            ids(
+                proto(text.formatted("[{ value: 'int16', key: 'connect.type' }]")),
+                proto(text.formatted("[{ value: 'int8', key: 'connect.type' }]"))))
+        .containsExactly(1, 2);
+  }
+
+  @Test
   void addedMetadataChangesNoIdOfASerializer() {
     store("other", json("{'a':1,'b':2}"));
     Schema sent = json("{'b':2,'a':1}");
