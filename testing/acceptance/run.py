@@ -48,6 +48,7 @@
   testing/acceptance/run.py console-mirrors                 the console's table of a mirror, and its read-only topics
   testing/acceptance/run.py kafka [--quick] [--only a,b]    Kafka's clients, tools and test suites against the Kafka port
   testing/acceptance/run.py schemas [--rounds 6]            outside clients use the schema registry through kills, an import and a restore
+  testing/acceptance/run.py serializers [--rounds 1]        each serializer writes generated records, and each other one reads them
   testing/acceptance/run.py packages                        what tools/release builds, installed outside the checkout
   testing/acceptance/run.py all
 
@@ -91,6 +92,7 @@ from runbook import runbook
 from schemas import schemas
 from secure_start import secure_start
 from secure_upgrade import secure_upgrade
+from serializers.matrix import serializers
 from tiering import object_stores, tiering, tiering_faults, tiering_speed, tiering_sweep
 from upgrade import upgrade
 from wire_encodings import encodings
@@ -365,7 +367,8 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "compaction": compaction, "new-voter": new_voter,
              "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales,
-             "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka, "packages": packages, "schemas": schemas}
+             "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka, "packages": packages, "schemas": schemas,
+             "serializers": serializers}
 
 
 def main():
@@ -385,7 +388,7 @@ def main():
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
     parser.add_argument("--write-rate", type=int, default=5_000, help="records/s of the idempotent producers together")
     parser.add_argument("--seed", type=int, help="of the scenarios that draw faults or requests; default: a fresh one")
-    parser.add_argument("--rounds", type=int, help="of flood and schemas, and of the Kafka part java")
+    parser.add_argument("--rounds", type=int, help="of flood, schemas and serializers, and of the Kafka part java")
     parser.add_argument("--minutes", type=float, default=10, help="of full speed in retention, of load in groups")
     parser.add_argument("--limit", default="1GiB", help="retention.bytes of the topic in retention")
     parser.add_argument("--screenshots", action="store_true", help="console also writes the pictures in docs/console")

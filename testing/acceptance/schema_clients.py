@@ -38,18 +38,30 @@ class Client(NamedTuple):
         return [f"{self.name}-{each}" for each in self.formats]
 
 
-def install(directory: pathlib.Path) -> list[Client]:
+def converter_jars() -> str:
+    return os.pathsep.join([
+        jars(LOGGER, artifact("connect-runtime", CONNECT_VERSION), artifact("connect-file", CONNECT_VERSION), GUAVA),
+        jars(PULSAR, transitive=False)])
+
+
+def install_packages() -> tuple[pathlib.Path, pathlib.Path]:
+    """Returns the folder of the Node clients, and the interpreter that has the Python client."""
     packages, python = CACHE / "schema-clients-npm", CACHE / "schema-clients-python"
     if not (packages / "node_modules/.package-lock.json").exists():
         run("npm", "--prefix", packages, "install", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error", *NPM)
     if not (python / "bin/python").exists():
         run(tool("micromamba", "see tools/install"), "create", "-y", "-q", "-p", python, "-c", "conda-forge", *CONDA)
+    return packages, python / "bin/python"
+
+
+def install(directory: pathlib.Path) -> list[Client]:
+    packages, python = install_packages()
     node = [tool("node", "Node 20 or newer"), PROGRAMS / "with-node.js", packages]
     libraries = os.pathsep.join([jars(LOGGER, artifact("kafka-clients")), jars(FLINK, transitive=False)])
     class_path = compiled(directory, libraries, "schema-programs/WithJava.java")
     return [Client("node", [*node, "confluent"]),
             Client("kafkajs", [*node, "kafkajs"]),
-            Client("python", [python / "bin/python", "-u", "-X", "utf8", PROGRAMS / "with_python.py"]),
+            Client("python", [python, "-u", "-X", "utf8", PROGRAMS / "with_python.py"]),
             Client("java", [*java(class_path, "-Dfile.encoding=UTF-8", "-Dstdout.encoding=UTF-8", "WithJava")], ("avro",))]
 
 
@@ -62,9 +74,7 @@ class AvroCopy:
         self.cluster = cluster
         self.source = cluster.directory / "input.txt"
         self.source.write_text("".join(f"line {number}\n" for number in range(100)))
-        self.class_path = os.pathsep.join([
-            jars(LOGGER, artifact("connect-runtime", CONNECT_VERSION), artifact("connect-file", CONNECT_VERSION), GUAVA),
-            jars(PULSAR, transitive=False)])
+        self.class_path = converter_jars()
 
     def settings(self, name: str, text: str) -> pathlib.Path:
         file: pathlib.Path = self.cluster.directory / f"{name}.properties"
