@@ -124,4 +124,4 @@ def json_case(chance: random.Random, topic: str, has_reference: bool) -> Case:
 
     return Case(topic, "JSON", json.dumps({**part, "title": topic, "properties": {**properties, "parts": parts}}),
                 [Sample({**value(), "parts": [value() for _ in range(n)]}) for n in range(3)],
-                {f"{topic}.json": json.dumps(part)} if has_reference else {})
+                {f"{topic}.json": json.dumps({"$id": f"{topic}.json", **part})} if has_reference else {})

@@ -52,14 +52,15 @@ def program(cluster: KafkaCluster, name: str, command: Sequence[object]) -> Call
 
 
 def ask_broker(cluster: KafkaCluster, request: Json) -> Json:
-    """A read names its message only if the request has `namesMessage`."""
-    target = {"topic": request["topic"], "messageName": request["message"]}
+    """A read may have `reading`, which settles an ambiguous record."""
     try:
         if "mode" in request:
+            target = {"topic": request["topic"], "messageName": request["message"]}
             document = json.dumps(request["value"]).replace('"base64:', '"')
             return {"data": cluster.call("SchemaService/Encode", {**target, "json": [document]})["data"][0]}
         record = {"value": request["data"], "headers": [{"key": HEADER, "value": request["header"]}] if "header" in request else []}
-        answer = cluster.call("SchemaService/Decode", {**(target if "namesMessage" in request else {}), "records": [record]})
+        choice = {"messageName": request["reading"]} if "reading" in request else {}
+        answer = cluster.call("SchemaService/Decode", {**choice, "records": [record]})
     except urllib.error.HTTPError as refusal:
         return {"error": refusal.read().decode()}
     decoded = answer["records"][0].get("value", {"error": "the record names no schema"})

@@ -8,7 +8,7 @@ from base64 import b64decode
 from typing import Any, NamedTuple
 
 from serializers.cases import Case, Sample, is_same
-from serializers.clients import STAND_IN, Json
+from serializers.clients import Json
 
 JAVASCRIPT = ("node", "kafkajs")
 
@@ -76,9 +76,15 @@ def cannot_read_protobuf(write: Write, reader: str, answer: Json) -> str | None:
     sent = write.indexes(write.writer)
     if write.writer == "kafkajs" or (reader == "kafkajs" and sent != (0,)):
         return "KafkaJS knows no message indexes (ProtoSchema)"
-    if sent != write.indexes(reader) and (reader in ("node", STAND_IN) or "IndexError" in answer.get("error", "")):
+    is_lost = "IndexError" in answer.get("error", "") and all(sent != each.with_entries for each in write.case.messages.values())
+    if write.writer != "almadia" and sent != write.indexes(reader) and (reader != "python" or is_lost):
         return "Node does not count the entry types that a schema spells out, and the others do (toIndex, toNestedMessageDesc)"
     return None
+
+
+def has_no_common_indexes(write: Write) -> bool:
+    """Whether Node or Java would misread the message, whatever `encode` wrote."""
+    return bool(write.case.messages) and write.indexes("node") != write.indexes("java")
 
 
 def is_ambiguous(write: Write, frame: bytes) -> bool:
@@ -86,7 +92,7 @@ def is_ambiguous(write: Write, frame: bytes) -> bool:
     body = frame[17 if frame[0] else 5:]
     if write.case.text == '"bytes"':
         return write.writer == "kafkajs" or (len(body) > 0 and body[0] == 2 * (len(body) - 1))
-    if not write.case.messages:
+    if not write.case.messages or write.writer in ("almadia", "kafkajs"):
         return False
     sent = tuple(byte // 2 for byte in body[1:1 + body[0] // 2])
     numbers = write.case.messages[write.sample.message].numbers

@@ -15,7 +15,7 @@ from cluster import Cluster, demand
 from kafka_cluster import KafkaCluster, call_json
 from serializers.cases import EDGES, Case, Sample, avro_case, avro_primitive, is_same, json_case
 from serializers.clients import HEADER, STAND_IN, Client, Json, start
-from serializers.limits import Write, cannot_read, cannot_write, is_ambiguous
+from serializers.limits import Write, cannot_read, cannot_write, has_no_common_indexes, is_ambiguous
 from serializers.protobuf_cases import protobuf_case
 from tiering import check_logs
 
@@ -49,7 +49,7 @@ class Results:
         self.limits: collections.Counter[str] = collections.Counter()
         self.skipped: collections.Counter[str] = collections.Counter()
         self.faults: dict[str, list[str]] = collections.defaultdict(list)
-        self.ambiguous = self.same_ids = 0
+        self.ambiguous = self.refused_encodes = self.same_ids = 0
 
     def fail(self, write: Write, what: str, evidence: object) -> None:
         self.faults[f"{write.case.format} of {write.writer} ({write.mode}): {what}"].append(f"{write.case.topic} {evidence} {write.sample}")
@@ -60,7 +60,8 @@ class Results:
             rows[f"{kind} of {writer}"].append(f"{reader} {count}")
         return "\n".join([
             f"{self.right.total()} reads are right, {self.ambiguous} refused as ambiguous, and {self.limits.total()} hit a client's limit; "
-            f"{self.same_ids} ids stayed the same; {sum(map(len, self.faults.values()))} faults",
+            f"{self.refused_encodes} encodes are refused as ambiguous; {self.same_ids} ids stayed the same; "
+            f"{sum(map(len, self.faults.values()))} faults",
             *(f"  right: {row}, read by {', '.join(cells)}" for row, cells in rows.items()),
             *(f"  limit, {count} reads: {rule}" for rule, count in self.limits.most_common()),
             *(f"  limit, {count} writes not tried: {rule}" for rule, count in self.skipped.most_common()),
@@ -124,6 +125,9 @@ class Trial:
             self.results.skipped[rule] += 1
             return None
         record = self.ask(client, sample, {"value": sample.value, "mode": mode, "inHeader": in_header})
+        if "differently" in record.get("error", "") and has_no_common_indexes(write):
+            self.results.refused_encodes += 1
+            return None
         if "error" in record:
             self.results.fail(write, "not written", record)
             return None
@@ -159,9 +163,10 @@ class Trial:
             answer = self.ask(reader, sample, record)
             if is_right(answer, sample):
                 results.right[self.case.format, write.writer, reader.name] += 1
-            elif reader.name == "almadia" and "ambiguous" in answer.get("error", "") and is_ambiguous(write, frame_of(record)):
+            elif reader.name == "almadia" and "can be read as" in answer.get("error", "") and is_ambiguous(write, frame_of(record)):
                 results.ambiguous += 1
-                if sample.message and not is_right(settled := self.ask(reader, sample, {**record, "namesMessage": True}), sample):
+                reading = sample.message or ("length-prefixed" if write.writer == "kafkajs" else "raw")
+                if not is_right(settled := self.ask(reader, sample, {**record, "reading": reading}), sample):
                     results.fail(write, "not settled by the message's name", settled)
             elif rule := cannot_read(write, record, reader.name, answer):
                 results.limits[rule] += 1

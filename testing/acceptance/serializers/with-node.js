@@ -27,7 +27,7 @@ function fromJson(value) {
   return ["NaN", "Infinity", "-Infinity"].includes(value) ? Number(value) : value;
 }
 
-/** JSON.stringify drops the sign of a zero, so that passes it as a string. @param {unknown} value */
+/** JSON.stringify drops the sign of a zero, so a negative zero passes through it as a string. @param {unknown} value */
 function toJson(value) {
   if (Buffer.isBuffer(value)) return value.toString("base64");
   if (Object.is(value, -0)) return "-0.0";
@@ -62,11 +62,25 @@ function confluent() {
     async read({ topic, schema, message, data, header }) {
       const deserializer = deserializers.get(topic) ?? new sr[`${classes[schema.schemaType]}Deserializer`](reading, sr.SerdeType.VALUE, {});
       deserializers.set(topic, deserializer);
-      const value = await deserializer.deserialize(topic, Buffer.from(data, "base64"), { [HEADER]: header && Buffer.from(header, "base64") });
+      const headers = { [HEADER]: header && Buffer.from(header, "base64") };
+      const value = await deserializer.deserialize(topic, Buffer.from(data, "base64"), headers);
       if (!message) return { value };
       return { value: pb.toJson(deserializer.fileRegistry.getMessage(value.$typeName), value), message: value.$typeName };
     },
   };
+}
+
+/**
+ * To KafkaJS, a map whose entry type is spelled out is a list of entries. This turns such maps into lists, and such lists into maps.
+ * @param {{fields: Record<string, {repeated: boolean}>}} type @param {unknown} message
+ */
+function swapMaps(type, message) {
+  const swap = (/** @type {object} */ map) =>
+    Array.isArray(map)
+      ? Object.fromEntries(map.map(({ key, value }) => [key, value]))
+      : Object.entries(map).map(([key, value]) => ({ key, value }));
+  const isSpelled = (/** @type {string} */ name) => name.startsWith("map") && type.fields[name].repeated;
+  return Object.fromEntries(Object.entries(Object(message)).map(([name, each]) => [name, isSpelled(name) ? swap(each) : each]));
 }
 
 /** @returns {Codec} */
@@ -78,12 +92,13 @@ function kafkajs() {
       const [registry, subject] = [new SchemaRegistry({ host: url }), `${topic}-value`];
       const own = { ...schema, type: schema.schemaType };
       const id = mode === "latest" ? await registry.getLatestSchemaId(subject) : (await registry.register(own, { subject })).id;
-      const event = message ? (await registry.getSchema(id)).message.fromObject(value) : convert(value, fromJson);
+      const type = (await registry.getSchema(id)).message;
+      const event = message ? type.fromObject(swapMaps(type, value)) : convert(value, fromJson);
       return { data: await registry.encode(id, event) };
     },
     async read({ message, data }) {
       const value = await reading.decode(Buffer.from(data, "base64"));
-      return message ? { value: value.toJSON(), message: value.$type.fullName.slice(1) } : { value };
+      return message ? { value: swapMaps(value.$type, value.toJSON()), message: value.$type.fullName.slice(1) } : { value };
     },
   };
 }
