@@ -2,7 +2,7 @@
 """The writers and readers. Each outside client is one process, which answers a line of JSON with a line of JSON.
 
 A request has the case, and the `message` if it is Protobuf.
-- To write, it has `value`, `inHeader`, and the `mode` of finding the id: `register`, `look-up` or `latest`. The writer has no cached ids.
+- To write, it has `value`, `inHeader`, and the `mode` of finding the id, one of MODES. The writer has no cached ids.
   The answer has `data` and perhaps `header`, in base64.
 - To read, it has `data` and perhaps `header`. The answer has `value` and perhaps `message`.
 A failure's answer has `error`.
@@ -23,6 +23,7 @@ from schema_clients import converter_jars, install_packages
 PROGRAMS = TOP / "testing/acceptance/serializers"
 HEADER = "__value_schema_id"
 STAND_IN = "java-stand-in"
+MODES = ("latest", "register", "look-up", "normalize")
 Json = dict[str, Any]
 
 
@@ -74,9 +75,9 @@ def start(cluster: KafkaCluster) -> list[Client]:
     node = [tool("node", "Node 20 or newer"), PROGRAMS / "with-node.js", packages]
     class_path = compiled(cluster.directory, converter_jars(), "serializers/WithJava.java")
     return [Client("almadia", lambda request: ask_broker(cluster, request), modes=("latest",)),
-            Client("python", program(cluster, "python", [python, PROGRAMS / "with_python.py"]), writes_headers=True),
+            Client("python", program(cluster, "python", [python, PROGRAMS / "python_client.py"]), writes_headers=True),
             Client("node", program(cluster, "node", [*node, "confluent"]), writes_headers=True),
             # Its look-up sends no references.
             Client("kafkajs", program(cluster, "kafkajs", [*node, "kafkajs"]), modes=("register", "latest")),
             Client("java", program(cluster, "java", java(class_path, "WithJava")), ("AVRO",)),
-            Client(STAND_IN, program(cluster, STAND_IN, [python, PROGRAMS / "java_stand_in.py"]), ("PROTOBUF",), writes_headers=True)]
+            Client(STAND_IN, program(cluster, STAND_IN, [python, PROGRAMS / "java_stand_in.py"]), ("PROTOBUF",), MODES, True)]

@@ -15,7 +15,7 @@ from typing import Any
 
 from confluent_kafka.schema_registry.serde import SchemaId
 from google.protobuf import json_format
-from with_python import message_class, serve
+from python_client import message_class, serve
 
 
 def call(path: str, body: object = None) -> Any:
@@ -45,6 +45,9 @@ def write(request: dict[str, Any]) -> dict[str, Any]:
     subject, own = f"/subjects/{request['topic']}-value", {**request["schema"], "schema": request["generated"]}
     if request["mode"] == "latest":
         version = call(f"{subject}/versions/latest")
+    elif request["mode"] == "normalize":
+        # With normalize.schemas, it counts no entry types.
+        version = {**call(f"{subject}/versions?normalize=true", own), **request["schema"]}
     elif request["mode"] == "register":
         version = {**own, **call(f"{subject}/versions?normalize=false", own)}
     else:

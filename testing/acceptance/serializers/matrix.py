@@ -14,7 +14,7 @@ from typing import Iterator
 from cluster import Cluster, demand
 from kafka_cluster import KafkaCluster, call_json
 from serializers.cases import EDGES, Case, Sample, avro_case, avro_primitive, is_same, json_case
-from serializers.clients import HEADER, STAND_IN, Client, Json, start
+from serializers.clients import HEADER, MODES, STAND_IN, Client, Json, start
 from serializers.limits import Write, cannot_read, cannot_write, has_no_common_indexes, is_ambiguous
 from serializers.protobuf_cases import protobuf_case
 from tiering import check_logs
@@ -80,7 +80,7 @@ class Trial:
 
     def run(self, chance: random.Random) -> None:
         self.prepare()
-        for mode in ("latest", "register", "look-up"):
+        for mode in MODES:
             for client in self.clients:
                 for sample in self.case.samples:
                     if written := self.write(client, sample, mode, client.writes_headers and chance.random() < 0.25):
@@ -118,7 +118,8 @@ class Trial:
                            "message": sample.message, **request})
 
     def write(self, client: Client, sample: Sample, mode: str, in_header: bool) -> tuple[Write, Json] | None:
-        write = Write(self.case, sample, client.name, mode, (self.origin if mode == "latest" else client.name) not in ("text", "kafkajs"))
+        author = self.origin if mode == "latest" else client.name
+        write = Write(self.case, sample, client.name, mode, author not in ("text", "kafkajs") and mode != "normalize")
         if mode not in client.modes:
             return None
         if rule := cannot_write(write):
@@ -131,7 +132,7 @@ class Trial:
         if "error" in record:
             self.results.fail(write, "not written", record)
             return None
-        if mode != "latest" and not in_header:
+        if mode in ("register", "look-up") and not in_header:
             self.check_id(write, int.from_bytes(frame_of(record)[1:5], "big"))
         return write, record
 

@@ -57,7 +57,8 @@ class Messages:
 
     def draw(self, name: str, with_entries: tuple[int, ...], without_entries: tuple[int, ...], children: int) -> dict[str, Any]:
         chance, short = self.chance, name.split(".")[-1]
-        fields, value = [], {}
+        fields = []
+        value: dict[str, Any] = {}
         for number, kind in chance.choice(self.layouts).items():
             key, is_repeated = f"{short.lower()}f{number}", number % 3 == 0
             fields.append(field(key, number, kind, is_repeated))
