@@ -20,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Which id a request gets. The texts have single quotes in place of double ones. */
-class RankingTest {
+class SchemaIdsTest {
   private static final Schema STRING = avro("'string'");
   private static final Schema BYTES = avro("'bytes'");
   private static final Schema COIN = avro("{'type':'fixed','name':'Coin','size':1}");
