@@ -10,7 +10,8 @@ import { hrefOf } from '../lib/router.js';
 export const TYPES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' };
 
 /** The name of an enum's value as Confluent's API and the command spell it, such as FULL_TRANSITIVE. */
-export const wordOf = (/** @type {string | boolean} */ value = '') => String(value).replace(/^(SCHEMA_TYPE|COMPATIBILITY(_POLICY)?|SUBJECT_MODE)_/, '');
+export const wordOf = (/** @type {string | boolean} */ value = '') =>
+  String(value).replace(/^(SCHEMA_TYPE|COMPATIBILITY(_POLICY)?|SUBJECT_MODE)_/, '');
 
 /** The subjects TOPIC-key and TOPIC-value have the rights of their topic. */
 export const topicOf = (subject = '') => /^([\w.-]+)-(?:key|value)$/.exec(subject)?.[1];

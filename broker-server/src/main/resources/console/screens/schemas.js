@@ -63,7 +63,8 @@ function useSettings(subject) {
   const { data } = useCall('SchemaService/GetSubjectConfig', { subject });
   const shown = SUBJECT_SETTINGS.filter(({ field, prefix, words }) => prefix || wordOf(data?.effective?.[field]) === words[1]);
   const words = shown.map(
-    ({ name, field }) => `${name} ${wordOf(data?.effective?.[field])}${subject && data?.config?.[field] === data?.effective?.[field] ? ' (its own)' : ''}`,
+    ({ name, field }) =>
+      `${name} ${wordOf(data?.effective?.[field])}${subject && data?.config?.[field] === data?.effective?.[field] ? ' (its own)' : ''}`,
   );
   return {
     about: data && words.join(' · '),
