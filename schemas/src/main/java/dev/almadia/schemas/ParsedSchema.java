@@ -114,8 +114,11 @@ public interface ParsedSchema {
     return 0;
   }
 
-  /** The same schema, with the {@link #numbering} of Java's {@code normalize.schemas}. */
-  default ParsedSchema normalized() throws InvalidSchemaException {
+  /**
+   * The same schema, with the {@link #numbering} of Java's {@code normalize.schemas}; itself if no
+   * print can hold it.
+   */
+  default ParsedSchema normalized() {
     return this;
   }
 

@@ -67,17 +67,22 @@ public final class ProtobufSchema implements ParsedSchema {
   }
 
   @Override
-  public ParsedSchema normalized() throws InvalidSchemaException {
+  public ParsedSchema normalized() {
     if (numbering() == 0) {
       return this;
     }
     Map<String, ProtoFile> files = new HashMap<>();
     file().imports.forEach(one -> files.put(one.name(), one.file()));
-    ParsedSchema print =
-        new ProtobufSchema(
-            FileCompiler.compileDescriptor(serialized(), files, Strictness.EXISTING, false));
-    // A print loses the comments, and the options that no import defines.
-    return print.numbering() != numbering() && print.identity().equals(identity()) ? print : this;
+    try {
+      ParsedSchema print =
+          new ProtobufSchema(
+              FileCompiler.compileDescriptor(serialized(), files, Strictness.EXISTING, false));
+      // A print loses the comments, and the options that no import defines.
+      return print.numbering() != numbering() && print.identity().equals(identity()) ? print : this;
+    } catch (InvalidSchemaException e) {
+      // A print can pass the limit of size that its text kept.
+      return this;
+    }
   }
 
   @Override

@@ -60,6 +60,22 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
             || !of(registry, cache, latest.value(), Strictness.NEW, true).isRefused());
   }
 
+  /** With "normalize", Java's serializer counts no maps, so the stored text must spell none out. */
+  Candidate normalized() {
+    ParsedSchema normal = parsed.normalized();
+    ByteString text = ByteString.copyFromUtf8(normal.text());
+    return new Candidate(
+        stored.toBuilder().setText(text).setNumbering(normal.numbering()).build(), normal);
+  }
+
+  /**
+   * Whether Java's deserializer would find this writer's messages in the text of an equal schema. A
+   * row from before 0.5.0 passes, so that its writers keep their id.
+   */
+  boolean isNumberedAs(StoredSchema other) {
+    return other.getNumbering() == 0 || other.getNumbering() == stored.getNumbering();
+  }
+
   Candidate with(Annotations annotations) {
     return new Candidate(annotations.on(stored), parsed);
   }
@@ -92,6 +108,7 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
                   row.getReferenceIdsList().stream().map(registry::existing).toList();
               row.setText(ByteString.copyFromUtf8(parsed.text()))
                   .setIdentity(Identities.ofContent(parsed, row.getReferencesList(), targets))
+                  .setNumbering(parsed.numbering())
                   .setLookupIdentity(parsed.lookupIdentity());
               return new Candidate(row.build(), parsed);
             });

@@ -52,7 +52,7 @@ final class Ranking {
   Ranking(Registry registry, ParsedSchemas cache, Candidate candidate, boolean normalizes) {
     this.registry = registry;
     this.cache = cache;
-    this.candidate = candidate;
+    this.candidate = normalizes ? candidate.normalized() : candidate;
     this.sent = candidate.stored();
     this.normalizes = normalizes;
     this.spelling = Suppliers.memoize(() -> Spelling.of(candidate.stored()));
@@ -62,6 +62,7 @@ final class Ranking {
   Optional<StoredSchema> shared() {
     return registry
         .schemasEqualTo(sent)
+        .filter(candidate::isNumberedAs)
         .min(Comparator.comparing(this::closeness).reversed().thenComparing(StoredSchema::getId));
   }
 
@@ -69,7 +70,11 @@ final class Ranking {
   Optional<SchemaVersion> best(
       Subject subject, Predicate<Map.Entry<Integer, StoredVersion>> isWanted) {
     return best(
-        subject, isWanted, other -> candidate.hasContentOf(registry, other) || isNormalized(other));
+        subject,
+        isWanted,
+        other ->
+            candidate.isNumberedAs(other) && candidate.hasContentOf(registry, other)
+                || isNormalized(other));
   }
 
   Optional<SchemaVersion> best(

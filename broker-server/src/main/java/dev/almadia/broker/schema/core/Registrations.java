@@ -54,7 +54,11 @@ public final class Registrations {
   }
 
   private Ranking ranking(Candidate candidate) {
-    return new Ranking(registry, cache, candidate, request.getNormalize() || config.getNormalize());
+    return new Ranking(registry, cache, candidate, normalizes());
+  }
+
+  private boolean normalizes() {
+    return request.getNormalize() || config.getNormalize();
   }
 
   public Decision<Change<RegisterSchemaResponse>> register(long nowMs, SubjectUse use) {
@@ -178,7 +182,7 @@ public final class Registrations {
 
   private Decision<List<Record>> rowsOf(Candidate candidate, int number, long nowMs) {
     List<Record> rows = new ArrayList<>();
-    StoredSchema schema = candidate.stored();
+    StoredSchema schema = (normalizes() ? candidate.normalized() : candidate).stored();
     StoredSchema stored = ranking(candidate).shared().orElse(null);
     if (stored == null) {
       if (registry.totals().maxId() == Integer.MAX_VALUE) {

@@ -50,8 +50,13 @@ class RecordRulesTest {
   private Registry registry = Registry.EMPTY;
 
   private void register(String subject, SchemaType type, String text) {
+    register(subject, type, text, false);
+  }
+
+  private void register(String subject, SchemaType type, String text, boolean normalizes) {
     var request =
         RegisterSchemaRequest.newBuilder()
+            .setNormalize(normalizes)
             .setSubject(subject)
             .setSchema(Schema.newBuilder().setType(type).setText(text.replace('\'', '"')))
             .build();
@@ -244,15 +249,51 @@ class RecordRulesTest {
   @Test
   void encodeRefusesAMessageThatJavaAndNodeNumberDifferently() {
     register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
-    String descriptor = descriptorOf(1);
-    var other = new RecordRulesTest();
-    other.register("orders-value", SCHEMA_TYPE_PROTOBUF, descriptor);
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, descriptorOf(1));
 
-    assertThat(other.registry.existing(1).getText().toStringUtf8())
+    assertThat(registry.existing(2).getText().toStringUtf8())
         .contains("message LabelsEntry", "map<bool, bool>");
-    assertThat(other.encode(ofTopic().setMessageName("Event.Sale"), "{}").error().message())
+    assertThat(encode(ofTopic().setMessageName("Event.Sale"), "{}").error().message())
         .contains("before the maps");
-    assertThat(other.encode(ofTopic(), "{'labels':{'a':'b'}}").isRefused()).isFalse();
+    assertThat(encode(ofTopic(), "{'labels':{'a':'b'}}").isRefused()).isFalse();
+  }
+
+  @Test
+  void textsThatJavaNumbersDifferentlyHaveAnIdEach() {
+    for (String subject : List.of("a", "a", "b")) {
+      register(subject, SCHEMA_TYPE_PROTOBUF, TILL);
+      register(subject, SCHEMA_TYPE_PROTOBUF, descriptorOf(1));
+
+      assertThat(registry.subject(subject).versions().values())
+          .extracting(version -> version.getId())
+          .containsExactly(1, 2);
+    }
+    assertThat(registry.existing(1).getNumbering()).isEqualTo(1453685239984862579L);
+  }
+
+  @Test
+  void aRowOfAnOlderReleaseAnswersForEveryNumbering() {
+    register("a", SCHEMA_TYPE_PROTOBUF, TILL);
+    registry =
+        registry.with(
+            List.of(Rows.schema(registry.existing(1).toBuilder().clearNumbering().build())));
+
+    register("a", SCHEMA_TYPE_PROTOBUF, descriptorOf(1));
+
+    assertThat(registry.subject("a").versions()).hasSize(1);
+  }
+
+  @Test
+  void normalizeSpellsNoMapOut() {
+    String spelled =
+        "syntax = 'proto3'; message A { repeated MEntry m = 1; message MEntry {"
+            + " option map_entry = true; bool key = 1; bool value = 2; } message B {} }";
+
+    register("a", SCHEMA_TYPE_PROTOBUF, spelled, true);
+    register("a", SCHEMA_TYPE_PROTOBUF, spelled, true);
+
+    assertThat(registry.existing(1).getText().toStringUtf8()).contains("map<bool, bool> m");
+    assertThat(registry.subject("a").versions()).hasSize(1);
   }
 
   @Test
