@@ -68,6 +68,15 @@ class ConnectProtosTest {
   }
 
   @Test
+  void columnsWithOneJsonNameKeepTheirValues() throws Exception {
+    ParsedSchema schema = Protos.proto3("message A { int32 user_id = 1; int32 userId = 2; }");
+    String json = "{\"user_id\":1,\"userId\":2}";
+
+    assertThat(schema.decode(Protos.hex("08011002"), List.of())).isEqualTo(json);
+    assertThat(schema.encode(json, List.of())).isEqualTo(Protos.hex("08011002"));
+  }
+
+  @Test
   void importsNamesThatOnlyConfluentsParserTakes() throws Exception {
     ParsedSchema schema = Protos.parseExisting(Protos.PROTO3 + "message 1A { int32 a-b = 1; }");
 
@@ -90,7 +99,7 @@ class ConnectProtosTest {
 
     assertThat(sent.normalIdentity())
         .isEqualTo(Protos.proto3(normalized).normalIdentity())
-        .isNotEqualTo(Protos.proto3(normalized.replace('2', '3')).normalIdentity());
+        .isNotEqualTo(Protos.proto3(normalized.replace("'2'", "'3'")).normalIdentity());
   }
 
   @ParameterizedTest
