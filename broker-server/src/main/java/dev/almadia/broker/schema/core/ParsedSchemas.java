@@ -23,17 +23,24 @@ import org.jspecify.annotations.Nullable;
  * Parses stored schemas, and keeps the recently used ones. Any thread.
  *
  * <p>A parsed schema holds its references. So each use also counts for them, and they leave the
- * cache after it. The keys are identities, which mean the same in every state of the registry.
+ * cache after it. The keys mean the same in every state of the registry.
  */
 public final class ParsedSchemas {
   /** Enough for the reader of one topic. A broker sizes its cache by the heap. */
   public static final long CACHE_BYTES = 32 << 20;
 
+  /** Equal identities can have texts that number their messages differently. */
+  private record Key(ByteString identity, ByteString text) {
+    static Key of(StoredSchema schema) {
+      return new Key(schema.getIdentity(), schema.getText());
+    }
+  }
+
   /** A schema, with the keys of all that it refers to, each before its own references. */
-  private record Cached(ParsedSchema parsed, List<ByteString> references) {}
+  private record Cached(ParsedSchema parsed, List<Key> references) {}
 
   private final long bytesMax;
-  private final Map<ByteString, Cached> cache = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Key, Cached> cache = new LinkedHashMap<>(16, 0.75f, true);
   private long bytes;
 
   public ParsedSchemas(long bytesMax) {
@@ -42,11 +49,11 @@ public final class ParsedSchemas {
 
   /** The schema if it is parsed already. */
   public synchronized @Nullable ParsedSchema cached(StoredSchema schema) {
-    Cached found = cache.get(schema.getIdentity());
+    Cached found = cache.get(Key.of(schema));
     if (found == null) {
       return null;
     }
-    for (ByteString reference : found.references()) {
+    for (Key reference : found.references()) {
       Cached unused = cache.get(reference);
     }
     return found.parsed();
@@ -81,9 +88,9 @@ public final class ParsedSchemas {
               SchemaErrors.invalidSchema(
                   "the stored schema with id " + schema.getId() + ": " + e.getMessage()));
         }
-        List<ByteString> references = new ArrayList<>();
+        List<Key> references = new ArrayList<>();
         References.closure(registry, schema.getReferenceIdsList())
-            .forEach(used -> references.add(used.getIdentity()));
+            .forEach(used -> references.add(Key.of(used)));
         Collections.reverse(references);
         add(schema, new Cached(one, references));
       }
@@ -94,20 +101,20 @@ public final class ParsedSchemas {
   }
 
   private synchronized @Nullable ParsedSchema useAlone(StoredSchema schema) {
-    Cached found = cache.get(schema.getIdentity());
+    Cached found = cache.get(Key.of(schema));
     return found == null ? null : found.parsed();
   }
 
   /** The newest schema and its references stay even if they exceed the limit alone. */
   private synchronized void add(StoredSchema schema, Cached added) {
-    if (cache.putIfAbsent(schema.getIdentity(), added) == null) {
+    if (cache.putIfAbsent(Key.of(schema), added) == null) {
       bytes += weightOf(added);
     }
     ParsedSchema unused = cached(schema);
-    Iterator<Map.Entry<ByteString, Cached>> oldest = cache.entrySet().iterator();
+    Iterator<Map.Entry<Key, Cached>> oldest = cache.entrySet().iterator();
     while (bytes > bytesMax) {
-      Map.Entry<ByteString, Cached> next = oldest.next();
-      if (next.getKey().equals(schema.getIdentity())) {
+      Map.Entry<Key, Cached> next = oldest.next();
+      if (next.getKey().equals(Key.of(schema))) {
         return;
       }
       bytes -= weightOf(next.getValue());
@@ -116,6 +123,6 @@ public final class ParsedSchemas {
   }
 
   private static long weightOf(Cached cached) {
-    return cached.parsed().weight() + 8L * cached.references().size();
+    return cached.parsed().weight() + 32L * cached.references().size();
   }
 }
