@@ -73,7 +73,7 @@ final class Ranking {
         subject,
         isWanted,
         other ->
-            candidate.isNumberedAs(other) && candidate.hasContentOf(registry, other)
+            (candidate.isNumberedAs(other) && candidate.hasContentOf(registry, other))
                 || isNormalized(other));
   }
 
