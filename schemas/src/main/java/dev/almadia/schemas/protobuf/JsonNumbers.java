@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 /** Converts numbers, bools and enums between JSON and their values on the wire. */
 final class JsonNumbers {
   /** Big decimals take quadratic time, and an exponent stands for as many digits. */
-  private static final int NUMBER_CHARS = 1_000;
+  static final int NUMBER_CHARS = 1_000;
 
   private static final Pattern HUGE_EXPONENT = Pattern.compile("[eE][-+]?+0*+\\p{Nd}{4}");
 

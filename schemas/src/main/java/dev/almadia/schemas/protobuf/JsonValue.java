@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import dev.almadia.schemas.JsonSyntax;
 import dev.almadia.schemas.SchemaLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,8 +21,7 @@ import java.util.regex.Pattern;
  * @param text empty for an object or an array
  */
 record JsonValue(String key, JsonToken token, String text, List<JsonValue> members) {
-  private static final JsonFactory JSON =
-      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
+  private static final JsonFactory JSON = JsonSyntax.factory(JsonNumbers.NUMBER_CHARS);
 
   private static final Pattern PADDING = Pattern.compile("(?<!=)=++\\z");
 
@@ -39,7 +39,7 @@ record JsonValue(String key, JsonToken token, String text, List<JsonValue> membe
       }
       return root;
     } catch (JsonProcessingException e) {
-      throw new Mismatch("it is not JSON: " + Source.shorten(e.getOriginalMessage()));
+      throw new Mismatch(JsonSyntax.problem(e, Source::shorten));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

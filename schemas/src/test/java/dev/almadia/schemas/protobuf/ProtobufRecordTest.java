@@ -228,6 +228,18 @@ class ProtobufRecordTest {
         .hasMessageContaining("10,000 unknown");
   }
 
+  /** Other bytes would send a key to another partition. */
+  @Test
+  void writesDefaultsOnlyInMapsAndPacksNumbers() throws Exception {
+    ParsedSchema key =
+        Protos.proto3(
+            "message K { int32 a = 1; map<int32, string> b = 2; repeated bool c = 3; repeated bool d = 4; }");
+
+    assertThat(
+            key.encode("{\"a\":0,\"b\":{\"1\":\"\",\"0\":\"\"},\"c\":[],\"d\":[true]}", List.of()))
+        .isEqualTo(Protos.hex("1204 0801 1200 1204 0800 1200 220101"));
+  }
+
   @Test
   void theOrderOfKeysDoesNotChangeTheBytes() throws Exception {
     assertThat(schema.encode("{\"itemName\":\"a\",\"id\":1}", List.of()))
