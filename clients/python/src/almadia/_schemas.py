@@ -38,7 +38,7 @@ class _DecodedMessage(DecodedData):
         self._message_name = name
         return self
 
-    def _replace(self, **changes: Any) -> "_DecodedMessage":  # type: ignore[override]
+    def _replace(self, **changes: Any) -> "_DecodedMessage":
         return super()._replace(**changes)._named(self.message_name)
 
     __replace__ = _replace

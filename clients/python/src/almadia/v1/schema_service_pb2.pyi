@@ -1,4 +1,5 @@
 from almadia.v1 import record_pb2 as _record_pb2
+from google.protobuf import field_mask_pb2 as _field_mask_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
@@ -23,6 +24,7 @@ SCHEMA_TYPE_PROTOBUF: SchemaType
 SCHEMA_TYPE_UNSPECIFIED: SchemaType
 SUBJECT_MODE_IMPORT: SubjectMode
 SUBJECT_MODE_READONLY: SubjectMode
+SUBJECT_MODE_READONLY_OVERRIDE: SubjectMode
 SUBJECT_MODE_READWRITE: SubjectMode
 SUBJECT_MODE_UNSPECIFIED: SubjectMode
 
@@ -47,14 +49,16 @@ class CheckCompatibilityResponse(_message.Message):
     def __init__(self, compatible: bool = ..., conflicts: _Optional[_Iterable[str]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class DecodeRequest(_message.Message):
-    __slots__ = ["include_defaults", "records", "topic"]
+    __slots__ = ["include_defaults", "message_name", "records", "topic"]
     INCLUDE_DEFAULTS_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     include_defaults: bool
+    message_name: str
     records: _containers.RepeatedCompositeFieldContainer[_record_pb2.Record]
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., records: _Optional[_Iterable[_Union[_record_pb2.Record, _Mapping]]] = ..., include_defaults: bool = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., records: _Optional[_Iterable[_Union[_record_pb2.Record, _Mapping]]] = ..., include_defaults: bool = ..., message_name: _Optional[str] = ...) -> None: ...
 
 class DecodeResponse(_message.Message):
     __slots__ = ["records"]
@@ -63,14 +67,16 @@ class DecodeResponse(_message.Message):
     def __init__(self, records: _Optional[_Iterable[_Union[DecodedRecord, _Mapping]]] = ...) -> None: ...
 
 class DecodedData(_message.Message):
-    __slots__ = ["error", "json", "schema_id"]
+    __slots__ = ["error", "json", "message_name", "schema_id"]
     ERROR_FIELD_NUMBER: _ClassVar[int]
     JSON_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
     SCHEMA_ID_FIELD_NUMBER: _ClassVar[int]
     error: str
     json: str
+    message_name: str
     schema_id: int
-    def __init__(self, schema_id: _Optional[int] = ..., json: _Optional[str] = ..., error: _Optional[str] = ...) -> None: ...
+    def __init__(self, schema_id: _Optional[int] = ..., json: _Optional[str] = ..., error: _Optional[str] = ..., message_name: _Optional[str] = ...) -> None: ...
 
 class DecodedRecord(_message.Message):
     __slots__ = ["key", "value"]
@@ -91,16 +97,35 @@ class DeleteSchemaRequest(_message.Message):
     def __init__(self, subject: _Optional[str] = ..., version: _Optional[int] = ..., permanent: bool = ...) -> None: ...
 
 class DeleteSchemaResponse(_message.Message):
-    __slots__ = ["versions"]
+    __slots__ = ["versions", "warnings"]
     VERSIONS_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     versions: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, versions: _Optional[_Iterable[int]] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, versions: _Optional[_Iterable[int]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class DocumentOrigin(_message.Message):
+    __slots__ = ["message_name", "schema_id", "stored"]
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
+    SCHEMA_ID_FIELD_NUMBER: _ClassVar[int]
+    STORED_FIELD_NUMBER: _ClassVar[int]
+    message_name: str
+    schema_id: int
+    stored: _record_pb2.Record
+    def __init__(self, schema_id: _Optional[int] = ..., message_name: _Optional[str] = ..., stored: _Optional[_Union[_record_pb2.Record, _Mapping]] = ...) -> None: ...
+
+class DocumentOrigins(_message.Message):
+    __slots__ = ["items"]
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[DocumentOrigin]
+    def __init__(self, items: _Optional[_Iterable[_Union[DocumentOrigin, _Mapping]]] = ...) -> None: ...
 
 class EncodeRequest(_message.Message):
-    __slots__ = ["is_key", "json", "message_name", "schema_id", "subject", "topic", "version"]
+    __slots__ = ["is_key", "json", "message_name", "origins", "schema_id", "subject", "topic", "version"]
     IS_KEY_FIELD_NUMBER: _ClassVar[int]
     JSON_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
+    ORIGINS_FIELD_NUMBER: _ClassVar[int]
     SCHEMA_ID_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
@@ -108,26 +133,29 @@ class EncodeRequest(_message.Message):
     is_key: bool
     json: _containers.RepeatedScalarFieldContainer[str]
     message_name: str
+    origins: DocumentOrigins
     schema_id: int
     subject: str
     topic: str
     version: int
-    def __init__(self, topic: _Optional[str] = ..., is_key: bool = ..., subject: _Optional[str] = ..., version: _Optional[int] = ..., schema_id: _Optional[int] = ..., message_name: _Optional[str] = ..., json: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., is_key: bool = ..., subject: _Optional[str] = ..., version: _Optional[int] = ..., schema_id: _Optional[int] = ..., message_name: _Optional[str] = ..., json: _Optional[_Iterable[str]] = ..., origins: _Optional[_Union[DocumentOrigins, _Mapping]] = ...) -> None: ...
 
 class EncodeResponse(_message.Message):
-    __slots__ = ["data", "schema_id", "subject", "version"]
+    __slots__ = ["data", "origins_used", "schema_id", "subject", "version"]
     DATA_FIELD_NUMBER: _ClassVar[int]
+    ORIGINS_USED_FIELD_NUMBER: _ClassVar[int]
     SCHEMA_ID_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     data: _containers.RepeatedScalarFieldContainer[bytes]
+    origins_used: bool
     schema_id: int
     subject: str
     version: int
-    def __init__(self, data: _Optional[_Iterable[bytes]] = ..., schema_id: _Optional[int] = ..., subject: _Optional[str] = ..., version: _Optional[int] = ...) -> None: ...
+    def __init__(self, data: _Optional[_Iterable[bytes]] = ..., schema_id: _Optional[int] = ..., subject: _Optional[str] = ..., version: _Optional[int] = ..., origins_used: bool = ...) -> None: ...
 
 class GetSchemaRequest(_message.Message):
-    __slots__ = ["guid", "id", "include_deleted", "metadata_properties", "serialized", "subject", "version"]
+    __slots__ = ["guid", "id", "include_deleted", "metadata_properties", "resolved", "serialized", "subject", "version"]
     class MetadataPropertiesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -139,6 +167,7 @@ class GetSchemaRequest(_message.Message):
     ID_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_DELETED_FIELD_NUMBER: _ClassVar[int]
     METADATA_PROPERTIES_FIELD_NUMBER: _ClassVar[int]
+    RESOLVED_FIELD_NUMBER: _ClassVar[int]
     SERIALIZED_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
@@ -146,10 +175,11 @@ class GetSchemaRequest(_message.Message):
     id: int
     include_deleted: bool
     metadata_properties: _containers.ScalarMap[str, str]
+    resolved: bool
     serialized: bool
     subject: str
     version: int
-    def __init__(self, id: _Optional[int] = ..., guid: _Optional[str] = ..., subject: _Optional[str] = ..., version: _Optional[int] = ..., include_deleted: bool = ..., serialized: bool = ..., metadata_properties: _Optional[_Mapping[str, str]] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., guid: _Optional[str] = ..., subject: _Optional[str] = ..., version: _Optional[int] = ..., include_deleted: bool = ..., serialized: bool = ..., metadata_properties: _Optional[_Mapping[str, str]] = ..., resolved: bool = ...) -> None: ...
 
 class GetSchemaResponse(_message.Message):
     __slots__ = ["max_id", "version"]
@@ -232,16 +262,18 @@ class ListSchemasResponse(_message.Message):
     def __init__(self, versions: _Optional[_Iterable[_Union[SchemaVersion, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class LookupSchemaRequest(_message.Message):
-    __slots__ = ["include_deleted", "schema", "serialized", "subject"]
+    __slots__ = ["include_deleted", "normalize", "schema", "serialized", "subject"]
     INCLUDE_DELETED_FIELD_NUMBER: _ClassVar[int]
+    NORMALIZE_FIELD_NUMBER: _ClassVar[int]
     SCHEMA_FIELD_NUMBER: _ClassVar[int]
     SERIALIZED_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     include_deleted: bool
+    normalize: bool
     schema: Schema
     serialized: bool
     subject: str
-    def __init__(self, subject: _Optional[str] = ..., schema: _Optional[_Union[Schema, _Mapping]] = ..., include_deleted: bool = ..., serialized: bool = ...) -> None: ...
+    def __init__(self, subject: _Optional[str] = ..., schema: _Optional[_Union[Schema, _Mapping]] = ..., include_deleted: bool = ..., serialized: bool = ..., normalize: bool = ...) -> None: ...
 
 class LookupSchemaResponse(_message.Message):
     __slots__ = ["version"]
@@ -249,17 +281,33 @@ class LookupSchemaResponse(_message.Message):
     version: SchemaVersion
     def __init__(self, version: _Optional[_Union[SchemaVersion, _Mapping]] = ...) -> None: ...
 
+class PreviewSchemaDeleteRequest(_message.Message):
+    __slots__ = ["request"]
+    REQUEST_FIELD_NUMBER: _ClassVar[int]
+    request: DeleteSchemaRequest
+    def __init__(self, request: _Optional[_Union[DeleteSchemaRequest, _Mapping]] = ...) -> None: ...
+
+class PreviewSchemaDeleteResponse(_message.Message):
+    __slots__ = ["response"]
+    RESPONSE_FIELD_NUMBER: _ClassVar[int]
+    response: DeleteSchemaResponse
+    def __init__(self, response: _Optional[_Union[DeleteSchemaResponse, _Mapping]] = ...) -> None: ...
+
 class RegisterSchemaRequest(_message.Message):
-    __slots__ = ["schema", "subject", "validate_only", "version"]
+    __slots__ = ["as_latest", "normalize", "schema", "subject", "validate_only", "version"]
+    AS_LATEST_FIELD_NUMBER: _ClassVar[int]
+    NORMALIZE_FIELD_NUMBER: _ClassVar[int]
     SCHEMA_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
+    as_latest: bool
+    normalize: bool
     schema: Schema
     subject: str
     validate_only: bool
     version: int
-    def __init__(self, subject: _Optional[str] = ..., schema: _Optional[_Union[Schema, _Mapping]] = ..., version: _Optional[int] = ..., validate_only: bool = ...) -> None: ...
+    def __init__(self, subject: _Optional[str] = ..., schema: _Optional[_Union[Schema, _Mapping]] = ..., version: _Optional[int] = ..., validate_only: bool = ..., normalize: bool = ..., as_latest: bool = ...) -> None: ...
 
 class RegisterSchemaResponse(_message.Message):
     __slots__ = ["created", "version", "warnings"]
@@ -314,28 +362,40 @@ class SchemaVersion(_message.Message):
     def __init__(self, subject: _Optional[str] = ..., version: _Optional[int] = ..., schema: _Optional[_Union[Schema, _Mapping]] = ..., deleted: bool = ..., create_time_ms: _Optional[int] = ...) -> None: ...
 
 class SubjectConfig(_message.Message):
-    __slots__ = ["compatibility", "compatibility_policy", "mode", "subject"]
+    __slots__ = ["compatibility", "compatibility_policy", "mode", "normalize", "subject", "validate_fields", "validate_new_schemas", "validate_rules"]
     COMPATIBILITY_FIELD_NUMBER: _ClassVar[int]
     COMPATIBILITY_POLICY_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
+    NORMALIZE_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_FIELDS_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_NEW_SCHEMAS_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_RULES_FIELD_NUMBER: _ClassVar[int]
     compatibility: Compatibility
     compatibility_policy: CompatibilityPolicy
     mode: SubjectMode
+    normalize: bool
     subject: str
-    def __init__(self, subject: _Optional[str] = ..., compatibility: _Optional[_Union[Compatibility, str]] = ..., compatibility_policy: _Optional[_Union[CompatibilityPolicy, str]] = ..., mode: _Optional[_Union[SubjectMode, str]] = ...) -> None: ...
+    validate_fields: bool
+    validate_new_schemas: bool
+    validate_rules: bool
+    def __init__(self, subject: _Optional[str] = ..., compatibility: _Optional[_Union[Compatibility, str]] = ..., compatibility_policy: _Optional[_Union[CompatibilityPolicy, str]] = ..., mode: _Optional[_Union[SubjectMode, str]] = ..., normalize: bool = ..., validate_fields: bool = ..., validate_new_schemas: bool = ..., validate_rules: bool = ...) -> None: ...
 
 class UpdateSubjectConfigRequest(_message.Message):
-    __slots__ = ["clear_compatibility", "clear_mode", "config", "force"]
+    __slots__ = ["clear_compatibility", "clear_mask", "clear_mode", "clear_subject_modes", "config", "force"]
     CLEAR_COMPATIBILITY_FIELD_NUMBER: _ClassVar[int]
+    CLEAR_MASK_FIELD_NUMBER: _ClassVar[int]
     CLEAR_MODE_FIELD_NUMBER: _ClassVar[int]
+    CLEAR_SUBJECT_MODES_FIELD_NUMBER: _ClassVar[int]
     CONFIG_FIELD_NUMBER: _ClassVar[int]
     FORCE_FIELD_NUMBER: _ClassVar[int]
     clear_compatibility: bool
+    clear_mask: _field_mask_pb2.FieldMask
     clear_mode: bool
+    clear_subject_modes: bool
     config: SubjectConfig
     force: bool
-    def __init__(self, config: _Optional[_Union[SubjectConfig, _Mapping]] = ..., clear_compatibility: bool = ..., clear_mode: bool = ..., force: bool = ...) -> None: ...
+    def __init__(self, config: _Optional[_Union[SubjectConfig, _Mapping]] = ..., clear_compatibility: bool = ..., clear_mode: bool = ..., force: bool = ..., clear_mask: _Optional[_Union[_field_mask_pb2.FieldMask, _Mapping]] = ..., clear_subject_modes: bool = ...) -> None: ...
 
 class UpdateSubjectConfigResponse(_message.Message):
     __slots__ = ["config", "effective", "previous"]

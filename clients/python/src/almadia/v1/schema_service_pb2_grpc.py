@@ -52,6 +52,11 @@ class SchemaServiceStub(object):
                 request_serializer=almadia_dot_v1_dot_schema__service__pb2.DeleteSchemaRequest.SerializeToString,
                 response_deserializer=almadia_dot_v1_dot_schema__service__pb2.DeleteSchemaResponse.FromString,
                 )
+        self.PreviewSchemaDelete = channel.unary_unary(
+                '/almadia.v1.SchemaService/PreviewSchemaDelete',
+                request_serializer=almadia_dot_v1_dot_schema__service__pb2.PreviewSchemaDeleteRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_schema__service__pb2.PreviewSchemaDeleteResponse.FromString,
+                )
         self.GetSubjectConfig = channel.unary_unary(
                 '/almadia.v1.SchemaService/GetSubjectConfig',
                 request_serializer=almadia_dot_v1_dot_schema__service__pb2.GetSubjectConfigRequest.SerializeToString,
@@ -146,6 +151,15 @@ class SchemaServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def PreviewSchemaDelete(self, request, context):
+        """Tells what DeleteSchema would answer, and deletes nothing. It needs only the right to read.
+
+        Access: any principal
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def GetSubjectConfig(self, request, context):
         """Returns the settings of a subject, or the global ones.
 
@@ -232,6 +246,11 @@ def add_SchemaServiceServicer_to_server(servicer, server):
                     servicer.DeleteSchema,
                     request_deserializer=almadia_dot_v1_dot_schema__service__pb2.DeleteSchemaRequest.FromString,
                     response_serializer=almadia_dot_v1_dot_schema__service__pb2.DeleteSchemaResponse.SerializeToString,
+            ),
+            'PreviewSchemaDelete': grpc.unary_unary_rpc_method_handler(
+                    servicer.PreviewSchemaDelete,
+                    request_deserializer=almadia_dot_v1_dot_schema__service__pb2.PreviewSchemaDeleteRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_schema__service__pb2.PreviewSchemaDeleteResponse.SerializeToString,
             ),
             'GetSubjectConfig': grpc.unary_unary_rpc_method_handler(
                     servicer.GetSubjectConfig,
@@ -375,6 +394,23 @@ class SchemaService(object):
         return grpc.experimental.unary_unary(request, target, '/almadia.v1.SchemaService/DeleteSchema',
             almadia_dot_v1_dot_schema__service__pb2.DeleteSchemaRequest.SerializeToString,
             almadia_dot_v1_dot_schema__service__pb2.DeleteSchemaResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def PreviewSchemaDelete(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.SchemaService/PreviewSchemaDelete',
+            almadia_dot_v1_dot_schema__service__pb2.PreviewSchemaDeleteRequest.SerializeToString,
+            almadia_dot_v1_dot_schema__service__pb2.PreviewSchemaDeleteResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

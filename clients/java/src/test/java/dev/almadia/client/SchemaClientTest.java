@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.DecodeResponse;
+import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.EncodeRequest;
 import dev.almadia.v1.EncodeResponse;
@@ -86,6 +87,18 @@ class SchemaClientTest {
 
   private static List<String> numbers(int count) {
     return new ArrayList<>(IntStream.range(0, count).mapToObj(String::valueOf).toList());
+  }
+
+  @Test
+  void originsFollowTheirDocumentsAndAnOldBrokerMayNotDropAMessage() {
+    DecodedData first =
+        DecodedData.newBuilder().setSchemaId(1).setJson("x".repeat(600_000)).build();
+    List<DecodedData> values = List.of(first, first.toBuilder().setMessageName("B").build());
+    assertThatThrownBy(() -> client.schemas().encodeDecoded("t", values))
+        .hasMessageContaining("0.5.0 or later");
+    assertThat(encodes)
+        .extracting(one -> one.getOrigins().getItems(0).getMessageName())
+        .containsExactly("", "B");
   }
 
   @Test

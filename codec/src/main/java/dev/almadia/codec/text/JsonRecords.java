@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one record per JSON object. An object may span lines, and all may be in one array. The
  * fields key, value, headers, timestamp, recordId and partition are optional. The output of {@code
- * consume} and of the HTTP record route is valid input. Only the current record is in memory. One
- * thread.
+ * consume} and of the HTTP record and queue routes is valid input. Only the current record is in
+ * memory. One thread.
  */
 public final class JsonRecords implements RecordInput {
   private static final List<String> FIELDS =
@@ -58,7 +58,9 @@ public final class JsonRecords implements RecordInput {
 
   private static final String BASE64 = "Base64";
 
-  private static final Pattern END_SUMMARY = Pattern.compile("\\{\"offsets\":\"[0-9:,]*\"}");
+  private static final Pattern END_SUMMARY =
+      Pattern.compile(
+          "\\{(\"offsets\":\"[0-9:,]*\"|\"leaseMs\":[0-9]+|\"emptyReason\":\"[A-Z_]+\")}");
 
   /** How the parser ends its messages. */
   private static final Pattern PLACE = Pattern.compile(" at line (\\d+) column (\\d+)");
