@@ -82,6 +82,12 @@ def cannot_read_protobuf(write: Write, reader: str, answer: Json) -> str | None:
     return None
 
 
+def is_not_found(write: Write, answer: Json) -> bool:
+    """Whether a look-up failed in a file whose messages the clients count differently."""
+    is_disputed = any(each.with_entries != each.without_entries for each in write.case.messages.values())
+    return write.mode == "look-up" and is_disputed and "404" in answer.get("error", "")
+
+
 def has_no_common_indexes(write: Write) -> bool:
     """Whether Node or Java would misread the message, whatever `encode` wrote."""
     return bool(write.case.messages) and write.indexes("node") != write.indexes("java")

@@ -15,7 +15,7 @@ from cluster import Cluster, demand
 from kafka_cluster import KafkaCluster, call_json
 from serializers.cases import EDGES, Case, Sample, avro_case, avro_primitive, is_same, json_case
 from serializers.clients import HEADER, MODES, STAND_IN, Client, Json, start
-from serializers.limits import Write, cannot_read, cannot_write, has_no_common_indexes, is_ambiguous
+from serializers.limits import Write, cannot_read, cannot_write, has_no_common_indexes, is_ambiguous, is_not_found
 from serializers.protobuf_cases import protobuf_case
 from tiering import check_logs
 
@@ -64,7 +64,7 @@ class Results:
             f"{sum(map(len, self.faults.values()))} faults",
             *(f"  right: {row}, read by {', '.join(cells)}" for row, cells in rows.items()),
             *(f"  limit, {count} reads: {rule}" for rule, count in self.limits.most_common()),
-            *(f"  limit, {count} writes not tried: {rule}" for rule, count in self.skipped.most_common()),
+            *(f"  limit, {count} writes: {rule}" for rule, count in self.skipped.most_common()),
             *(f"  FAULT, {len(found)} times: {what}: {found[0][:600]}" for what, found in self.faults.items())])
 
 
@@ -80,7 +80,8 @@ class Trial:
 
     def run(self, chance: random.Random) -> None:
         self.prepare()
-        for mode in MODES:
+        # A team that registers its texts often lets serializers only look them up.
+        for mode in ("latest", "look-up", "register", "normalize") if self.origin == "text" else MODES:
             for client in self.clients:
                 for sample in self.case.samples:
                     if written := self.write(client, sample, mode, client.writes_headers and chance.random() < 0.25):
@@ -128,6 +129,9 @@ class Trial:
         record = self.ask(client, sample, {"value": sample.value, "mode": mode, "inHeader": in_header})
         if "differently" in record.get("error", "") and has_no_common_indexes(write):
             self.results.refused_encodes += 1
+            return None
+        if client.name not in self.ids and is_not_found(write, record):
+            self.results.skipped["A look-up that spells out entry types finds no text with map<> (ParsedSchema.canLookup)"] += 1
             return None
         if "error" in record:
             self.results.fail(write, "not written", record)
