@@ -62,6 +62,15 @@ function SchemaName({ id, subject }) {
 /** @param {string | undefined} base64 */
 const bytesField = (base64) => code(drawPreview(previewOf(base64, FIELD_BYTES_MAX)));
 
+/**
+ * The error of an ambiguous record names what it can be.
+ * @param {Api.DecodedData} data
+ */
+function readingButtons({ error = '' }) {
+  const names = /can be read as '([^;,]+)'/.exec(error)?.[1].split("' or '");
+  return names && inRow(names.map((message) => actionButton(`Read as ${message}`, () => setParams({ message }), 'small')));
+}
+
 /** @param {Api.Header[]} headers */
 const headerList = (headers) => [
   headers.slice(0, HEADERS_MAX).map(({ key = '', value = '' }) => div(code(muted(revealInvisible(key), ': ')), bytesField(value))),
@@ -95,6 +104,7 @@ function drawRecord(topic, id, { source, batch, record, json, bytes, decodedByte
   return [
     origin && deadLetterBox(origin, { ...source, offset: id.split('/')[1] }),
     Object.entries(json).map(([part, { error }]) => error && notice('warn', `The ${part} was not decoded: ${revealInvisible(error)}`)),
+    Object.values(json).map(readingButtons),
     facts({
       Key: bytesField(param('keys') ? decoded(record.key, param('keys')) : readable(record.key, json.key)),
       'Stored key': json.key?.json && !param('keys') && bytesField(record.key),
@@ -140,7 +150,7 @@ function drawRecord(topic, id, { source, batch, record, json, bytes, decodedByte
 
 /** @param {{topic: Api.Topic, id: string}} props */
 export function RecordDetail({ topic, id }) {
-  const query = useQuery((signal) => loadRecord(topic, id, signal), [topic.topic, id], 0);
+  const query = useQuery((signal) => loadRecord(topic, id, signal), [topic.topic, id, param('message')], 0);
   return section(
     { class: 'card record-detail', 'aria-label': 'Record' },
     header(

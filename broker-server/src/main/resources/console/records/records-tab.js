@@ -154,6 +154,7 @@ const filterBar = () =>
       h(ParamField, { name: 'header', label: 'Header', placeholder: 'name=value', size: 'narrow' }),
       h(ParamField, { name: 'keys', label: 'Keys as', choices: SHOWN_AS, size: 'narrow' }),
       h(ParamField, { name: 'values', label: 'Values as', choices: SHOWN_AS, size: 'narrow' }),
+      param('message') && h(ParamField, { name: 'message', label: 'If ambiguous', size: 'half' }),
       h(ParamField, { name: 'clock', label: 'Time shown', choices: CLOCKS, size: 'narrow' }),
     ),
   );
@@ -231,7 +232,7 @@ export function RecordsTab({ topic }) {
       { class: 'records' },
       selection instanceof Error
         ? div({ class: 'card reading' }, errorNotice(selection))
-        : h(Reading, { key: JSON.stringify([selection, topic.partitions]), topic, selection }),
+        : h(Reading, { key: JSON.stringify([selection, topic.partitions, param('message')]), topic, selection }),
       param('record') && h(RecordDetail, { topic, id: param('record') }),
     ),
   ];

@@ -6,6 +6,7 @@ import { binaryToBytes, fromBase64, lenientText, readableText, toBase64 } from '
 import { schemaId } from '../lib/decode.js';
 import { num } from '../lib/format.js';
 import { may } from '../lib/login.js';
+import { param } from '../lib/router.js';
 import { hasRegistry } from '../lib/session.js';
 import { checkOf, PARTS } from '../orders/topic-config.js';
 import { offsetIn, previewOf } from './rows.js';
@@ -62,8 +63,9 @@ async function decodeSome(topic, all, signal) {
   });
   if (end === 0) return [{ value: { error: 'the record is too large for the console; use “almadia consume --decode”' } }];
   const records = end < 0 ? all : all.slice(0, end);
+  const messageName = param('message') || undefined;
   try {
-    return (await call('SchemaService/Decode', { topic, records, includeDefaults: true }, signal)).records ?? [{}];
+    return (await call('SchemaService/Decode', { topic, records, messageName, includeDefaults: true }, signal)).records ?? [{}];
   } catch (thrown) {
     if (thrown instanceof ApiError && thrown.permanent) return records.map(() => ({ value: { error: thrown.message } }));
     throw thrown;
