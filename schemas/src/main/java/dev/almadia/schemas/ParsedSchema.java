@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.v1.SchemaType;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A schema with its references resolved. It is immutable, and threads may share it. */
@@ -14,9 +15,14 @@ public interface ParsedSchema {
   /** The text that reads return. Parsing it again gives the same identities. */
   String text();
 
-  /** The text of {@code format=serialized}: a base64 descriptor for Protobuf. */
+  /** For Protobuf, the descriptor that protoc makes, in base64. */
   default String serialized() {
     return text();
+  }
+
+  /** As {@link #serialized}, in Confluent's order: the entry types of {@code map<>} come last. */
+  default String serializedWithMapsLast() {
+    return serialized();
   }
 
   /**
@@ -99,9 +105,11 @@ public interface ParsedSchema {
    * The forms of an encoded payload that all of Confluent's deserializers read rightly. Serializers
    * write the first.
    *
+   * @param isOld whether a release before 0.5.0 stored the schema. Clients then get {@link
+   *     #serialized}, and that release's form is the last resort
    * @throws MismatchException if there is none
    */
-  default List<Framed> framings(ByteString payload, List<Integer> message)
+  default List<Framed> framings(ByteString payload, List<Integer> message, boolean isOld)
       throws MismatchException {
     return List.of(new Framed(payload));
   }
@@ -120,6 +128,13 @@ public interface ParsedSchema {
    */
   default ParsedSchema normalized() {
     return this;
+  }
+
+  /**
+   * A Protobuf message, other than the file's first, that has a field for each of these JSON keys.
+   */
+  default Optional<String> otherMessageWith(Set<String> keys) {
+    return Optional.empty();
   }
 
   /** The names of the top-level fields. */

@@ -11,12 +11,16 @@ import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.IOException;
 import java.io.StringReader;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Takes the JSON keys and values of an input to Encode and back, for HTTP and the command. */
 public final class Documents {
   /** The origin of a document that no decoded line has brought. */
   public static final DocumentOrigin NEW = DocumentOrigin.getDefaultInstance();
+
+  private static final int KEYS_MAX = 1_000;
 
   private Documents() {}
 
@@ -55,6 +59,22 @@ public final class Documents {
       return compact(first).equals(compact(second));
     } catch (IOException e) {
       return false;
+    }
+  }
+
+  /** The first keys of a JSON object; none if the text is no object. */
+  public static Set<String> keysOf(String text) {
+    JsonReader json = new JsonReader(new StringReader(text));
+    Set<String> keys = new HashSet<>();
+    try {
+      json.beginObject();
+      while (keys.size() < KEYS_MAX && json.hasNext()) {
+        keys.add(json.nextName());
+        json.skipValue();
+      }
+      return keys;
+    } catch (IOException | IllegalStateException e) {
+      return Set.of();
     }
   }
 

@@ -154,7 +154,7 @@ public final class AvroSchema implements ParsedSchema {
   }
 
   @Override
-  public List<Framed> framings(ByteString payload, List<Integer> message) {
+  public List<Framed> framings(ByteString payload, List<Integer> message, boolean isOld) {
     return root.kind == Kind.BYTES
         ? RawBytes.framings(root, payload)
         : List.of(new Framed(payload));

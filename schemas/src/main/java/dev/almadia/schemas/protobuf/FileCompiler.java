@@ -70,6 +70,12 @@ final class FileCompiler {
     return linker;
   }
 
+  static FileDescriptorProto descriptorOf(byte[] bytes) throws IOException {
+    CodedInputStream in = CodedInputStream.newInstance(bytes);
+    in.setRecursionLimit(DESCRIPTOR_LEVELS);
+    return FileDescriptorProto.parseFrom(in);
+  }
+
   private record Print(String text, List<String> messages) {}
 
   private static Print print(
@@ -80,9 +86,7 @@ final class FileCompiler {
       throws InvalidSchemaException {
     FileDescriptorProto descriptor;
     try {
-      CodedInputStream in = CodedInputStream.newInstance(Base64.getMimeDecoder().decode(base64));
-      in.setRecursionLimit(DESCRIPTOR_LEVELS);
-      descriptor = FileDescriptorProto.parseFrom(in);
+      descriptor = descriptorOf(Base64.getMimeDecoder().decode(base64));
     } catch (IOException | IllegalArgumentException e) {
       descriptor = FileDescriptorProto.getDefaultInstance();
     }

@@ -2,6 +2,7 @@
 package dev.almadia.schemas.protobuf;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.Reading;
@@ -73,7 +74,8 @@ final class MessageIndexes {
     return readings;
   }
 
-  static List<Framed> framings(ProtoFile file, ByteString payload, List<Integer> position)
+  static List<Framed> framings(
+      ProtoFile file, ByteString payload, List<Integer> position, boolean isOld)
       throws MismatchException {
     if (position.size() <= 1) {
       return List.of(new Framed(payload, position, false));
@@ -81,16 +83,37 @@ final class MessageIndexes {
     MessageType type = select(file, position);
     List<Integer> indexes = indexesOf(file, type, Count.WITHOUT_MAPS);
     // Python's deserializer is given its class, and only needs the indexes to lead somewhere.
-    if (follow(file, indexes, Count.TEXT) != type
-        || follow(file, indexes, Count.DESCRIPTOR) == null) {
-      throw new MismatchException(
-          "",
-          "Confluent's clients number "
-              + Source.quote(type.fullName)
-              + " differently, so some would not read it. Register a version that declares each"
-              + " nested message before the maps and groups beside it");
+    if (follow(file, indexes, Count.TEXT) == type
+        && (!isOld || follow(file, indexes, Count.DESCRIPTOR) != null)) {
+      return List.of(new Framed(payload, indexes, false), new Framed(payload, indexes, true));
     }
-    return List.of(new Framed(payload, indexes, false), new Framed(payload, indexes, true));
+    if (isOld) {
+      return List.of(new Framed(payload, position, false));
+    }
+    throw new MismatchException(
+        "",
+        "Confluent's clients number "
+            + Source.quote(type.fullName)
+            + " differently, so some would not read it. Register the .proto text with map<>, or"
+            + " declare each nested message before the maps and groups beside it");
+  }
+
+  /** Moves the entry types of {@code map<>} behind the messages. The lists are parallel. */
+  static List<DescriptorProto> withMapsLast(List<DescriptorProto> nodes, List<MessageType> types) {
+    List<DescriptorProto> messages = new ArrayList<>();
+    List<DescriptorProto> entries = new ArrayList<>();
+    for (int at = 0; at < nodes.size(); at++) {
+      DescriptorProto node = nodes.get(at);
+      MessageType type = types.get(at);
+      if (type.isMapEntry && type.isDeclaredByField) {
+        entries.add(node);
+      } else {
+        List<DescriptorProto> nested = withMapsLast(node.getNestedTypeList(), type.nested);
+        messages.add(node.toBuilder().clearNestedType().addAllNestedType(nested).build());
+      }
+    }
+    messages.addAll(entries);
+    return messages;
   }
 
   /** A hash of how the text declares each map that moves a message; 0 if none does. */

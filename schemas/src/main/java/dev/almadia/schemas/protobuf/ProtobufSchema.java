@@ -2,6 +2,7 @@
 package dev.almadia.schemas.protobuf;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import dev.almadia.schemas.Comparison;
 import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.Framed;
@@ -11,11 +12,13 @@ import dev.almadia.schemas.ParsedSchema;
 import dev.almadia.schemas.Reading;
 import dev.almadia.schemas.Strictness;
 import dev.almadia.v1.SchemaType;
+import java.io.IOException;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +65,33 @@ public final class ProtobufSchema implements ParsedSchema {
   }
 
   @Override
+  public String serializedWithMapsLast() {
+    try {
+      FileDescriptorProto file = FileCompiler.descriptorOf(compiled.descriptor().toByteArray());
+      var messages = MessageIndexes.withMapsLast(file.getMessageTypeList(), file().topMessages);
+      return Base64.getEncoder()
+          .encodeToString(
+              file.toBuilder()
+                  .clearMessageType()
+                  .addAllMessageType(messages)
+                  .build()
+                  .toByteArray());
+    } catch (IOException e) {
+      // An option's value is malformed, so no client can parse the descriptor in any order.
+      return serialized();
+    }
+  }
+
+  @Override
+  public Optional<String> otherMessageWith(Set<String> keys) {
+    return file().messages.values().stream()
+        .filter(type -> type != file().topMessages.get(0) && !type.isMapEntry)
+        .filter(type -> keys.stream().allMatch(key -> type.fieldOfKey(key) != null))
+        .map(type -> type.fullName)
+        .findFirst();
+  }
+
+  @Override
   public long numbering() {
     return MessageIndexes.numbering(file().topMessages);
   }
@@ -91,8 +121,9 @@ public final class ProtobufSchema implements ParsedSchema {
   }
 
   @Override
-  public List<Framed> framings(ByteString payload, List<Integer> message) throws MismatchException {
-    return MessageIndexes.framings(file(), payload, message);
+  public List<Framed> framings(ByteString payload, List<Integer> message, boolean isOld)
+      throws MismatchException {
+    return MessageIndexes.framings(file(), payload, message, isOld);
   }
 
   @Override

@@ -10,6 +10,7 @@ import dev.almadia.v1.EncodeRequest;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SchemaType;
 import dev.almadia.v1.TopicConfig;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -47,8 +48,8 @@ public final class CopyEncoder {
     return requested.source();
   }
 
-  /** Encodes the document at this position of the request. */
-  public Decision<ByteString> encode(int at) {
+  /** Encodes the document at this position of the request, as {@link RecordEncoder#encode} does. */
+  public Decision<ByteString> encode(int at, boolean hasOldReaders) {
     DocumentOrigin origin =
         at < request.getOrigins().getItemsCount()
             ? request.getOrigins().getItems(at)
@@ -65,34 +66,70 @@ public final class CopyEncoder {
               + "; name no message, and it keeps its own");
     }
     int id = origin.getSchemaId();
-    if (id != 0 && id != source().id()) {
-      Subject subject = registry.subject(source().subject());
-      // A plain topic takes only the latest version.
-      Decision<ByteString> copy =
-          subject != null && subject.hasLive(id) && !rule.isPlain()
-              ? encode(at, origin, id)
-              : refuse(
-                  at,
-                  "the key was decoded with schema id "
-                      + id
-                      + ", and another schema may change its partition; register its schema in the subject, or name the version for keys to convert it");
+    if (id == 0 || id == source().id()) {
+      return encode(at, origin, source().id(), hasOldReaders);
+    }
+    Subject subject = registry.subject(source().subject());
+    // A plain topic takes only the latest version.
+    boolean isUsable = subject != null && subject.hasLive(id) && !rule.isPlain();
+    if (request.getIsKey() && !isUsable) {
+      return refuse(
+          at,
+          "the key was decoded with schema id "
+              + id
+              + ", and another schema may change its partition; register its schema in the subject, or name the version for keys to convert it");
+    }
+    // An id of another registry may name a version here that would round a number or add a field.
+    boolean prefersOwn =
+        isUsable
+            && (request.getIsKey()
+                || reproduces(at, origin, id)
+                || !reproduces(at, origin, source().id()));
+    if (prefersOwn) {
+      Decision<ByteString> copy = encode(at, origin, id, hasOldReaders);
       if (request.getIsKey() || !copy.isRefused()) {
         return copy;
       }
     }
-    return encode(at, origin, source().id());
+    return encode(at, origin, source().id(), hasOldReaders);
   }
 
-  private Decision<ByteString> encode(int at, DocumentOrigin origin, int id) {
+  private Decision<ByteString> encode(
+      int at, DocumentOrigin origin, int id, boolean hasOldReaders) {
     String json = request.getJson(at);
     if (isUnchangedKey(json, origin, id)) {
       return Decision.accept(origin.getStored().getKey());
     }
-    boolean keepsMessage =
-        !origin.getMessageName().isEmpty()
-            && registry.existing(id).getType() == SchemaType.SCHEMA_TYPE_PROTOBUF;
+    Decision<RecordEncoder> encoder = encoderOf(origin, id);
+    if (encoder.isRefused()) {
+      return refuse(at, encoder.error().message());
+    }
+    // Releases before 0.5.0 printed the id without the message.
+    boolean lacksMessage =
+        origin.getSchemaId() != 0
+            && origin.getMessageName().isEmpty()
+            && request.getMessageName().isEmpty()
+            && isProtobuf(id)
+            && !rule.isPlain();
+    Optional<String> other = lacksMessage ? encoder.value().otherMessageOf(json) : Optional.empty();
+    return other.isPresent()
+        ? refuse(
+            at,
+            "it was decoded without the name of its message, and may be "
+                + SchemaErrors.quoted(other.get())
+                + "; name the message, or decode the record again")
+        : encoder.value().encode(at, json, hasOldReaders);
+  }
+
+  private boolean reproduces(int at, DocumentOrigin origin, int id) {
+    Decision<RecordEncoder> encoder = encoderOf(origin, id);
+    return !encoder.isRefused() && encoder.value().reproduces(request.getJson(at));
+  }
+
+  private Decision<RecordEncoder> encoderOf(DocumentOrigin origin, int id) {
+    boolean keepsMessage = !origin.getMessageName().isEmpty() && isProtobuf(id);
     if (id == source().id() && !keepsMessage) {
-      return requested.encode(at, json);
+      return Decision.accept(requested);
     }
     EncodeRequest own =
         EncodeRequest.newBuilder()
@@ -100,10 +137,11 @@ public final class CopyEncoder {
             .setSchemaId(id)
             .setMessageName(keepsMessage ? origin.getMessageName() : request.getMessageName())
             .build();
-    Decision<RecordEncoder> encoder = RecordEncoder.of(registry, cache, own, config);
-    return encoder.isRefused()
-        ? refuse(at, encoder.error().message())
-        : encoder.value().encode(at, json);
+    return RecordEncoder.of(registry, cache, own, config);
+  }
+
+  private boolean isProtobuf(int id) {
+    return registry.existing(id).getType() == SchemaType.SCHEMA_TYPE_PROTOBUF;
   }
 
   /** Writers differ in spaces, in the order of a map, and in where they name the schema. */

@@ -6,12 +6,14 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.codec.text.Documents;
 import dev.almadia.schemas.Framed;
 import dev.almadia.schemas.MismatchException;
 import dev.almadia.schemas.ParsedSchema;
 import dev.almadia.v1.EncodeRequest;
 import dev.almadia.v1.TopicConfig;
 import java.util.List;
+import java.util.Optional;
 
 /** Turns JSON documents into the keys or values of one schema. Immutable. */
 public final class RecordEncoder {
@@ -21,8 +23,16 @@ public final class RecordEncoder {
   private final List<Integer> message;
   private final boolean isPlain;
 
+  /** A release before 0.5.0 stored the schema, and a map moves one of its messages. */
+  private final boolean isOld;
+
   private RecordEncoder(
-      PartRule rule, Mismatch.Source source, ParsedSchema schema, List<Integer> message) {
+      PartRule rule,
+      Mismatch.Source source,
+      ParsedSchema schema,
+      List<Integer> message,
+      boolean isOld) {
+    this.isOld = isOld;
     this.part = rule.part();
     this.source = source;
     this.schema = schema;
@@ -59,16 +69,21 @@ public final class RecordEncoder {
             source ->
                 cache
                     .get(registry, registry.existing(source.id()))
-                    .then(schema -> of(rule, source, schema, request.getMessageName())));
+                    .then(schema -> of(registry, rule, source, schema, request.getMessageName())));
   }
 
   private static Decision<RecordEncoder> of(
-      PartRule rule, Mismatch.Source source, ParsedSchema schema, String messageName) {
+      Registry registry,
+      PartRule rule,
+      Mismatch.Source source,
+      ParsedSchema schema,
+      String messageName) {
     String problem;
     try {
       List<Integer> message = schema.messageIndexes(messageName);
       if (!rule.isPlain() || Frame.isFirst(message)) {
-        return Decision.accept(new RecordEncoder(rule, source, schema, message));
+        boolean isOld = registry.existing(source.id()).getNumbering() != schema.numbering();
+        return Decision.accept(new RecordEncoder(rule, source, schema, message, isOld));
       }
       problem = "must be the schema's first message, because of " + rule.setting() + "=plain";
     } catch (MismatchException e) {
@@ -105,12 +120,34 @@ public final class RecordEncoder {
     return source;
   }
 
-  /** Encodes the document at this position of a call. */
-  public Decision<ByteString> encode(int record, String json) {
+  /** Another Protobuf message than the first that the document may be. */
+  Optional<String> otherMessageOf(String json) {
+    return schema.otherMessageWith(Documents.keysOf(json));
+  }
+
+  /** Whether Decode could have printed the document with this schema. */
+  boolean reproduces(String json) {
+    try {
+      ByteString payload = schema.encode(json, message);
+      return Documents.areEqual(json, schema.decode(payload, message))
+          || Documents.areEqual(json, schema.decodeWithDefaults(payload, message));
+    } catch (MismatchException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Encodes the document at this position of a call.
+   *
+   * @param hasOldReaders whether brokers before 0.5.0 may check or decode the record
+   */
+  public Decision<ByteString> encode(int record, String json, boolean hasOldReaders) {
     try {
       ByteString payload = schema.encode(json, message);
       return Decision.accept(
-          isPlain ? payload : Frame.write(source.id(), schema.type(), framed(payload)));
+          isPlain
+              ? payload
+              : Frame.write(source.id(), schema.type(), framed(payload, hasOldReaders)));
     } catch (MismatchException e) {
       Mismatch mismatch = Mismatch.of(part, e, source);
       return Decision.refuse(mismatch.error(record, mismatch.text()));
@@ -119,10 +156,13 @@ public final class RecordEncoder {
 
   /**
    * A value takes its other form if the usual one is ambiguous. A key never does, because its bytes
-   * decide its partition.
+   * decide its partition. For that reason, it also keeps the indexes of an old schema.
    */
-  private Framed framed(ByteString payload) throws MismatchException {
-    List<Framed> forms = schema.framings(payload, message);
+  private Framed framed(ByteString payload, boolean hasOldReaders) throws MismatchException {
+    if (hasOldReaders || (isOld && part == Part.KEY)) {
+      return new Framed(payload, message, false);
+    }
+    List<Framed> forms = schema.framings(payload, message, isOld);
     boolean isUsual =
         forms.size() == 1 || part == Part.KEY || Readings.isClear(forms.get(0), message, schema);
     return forms.get(isUsual ? 0 : 1);

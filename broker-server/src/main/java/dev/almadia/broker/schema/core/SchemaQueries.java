@@ -134,6 +134,10 @@ public final class SchemaQueries {
         version -> request.getIncludeDeleted() || !version.getValue().getDeleted();
     return ranking
         .best(subject, isWanted)
+        .or(
+            () ->
+                ranking.best(
+                    subject, isWanted, other -> isServedAs(other, request.getSchema().getText())))
         .or(() -> ranking.best(subject, isWanted, candidate::resembles));
   }
 
@@ -162,9 +166,27 @@ public final class SchemaQueries {
     if (!isSerialized || version.getSchema().getType() != SchemaType.SCHEMA_TYPE_PROTOBUF) {
       return Decision.accept(version);
     }
+    return serialized(registry.existing(version.getSchema().getId()))
+        .map(text -> withText(version, text));
+  }
+
+  /**
+   * Python follows a record's indexes in it. A row from before 0.5.0 has no numbering, and keeps
+   * the order in which its records were counted.
+   */
+  private Decision<String> serialized(StoredSchema schema) {
     return cache
-        .get(registry, registry.existing(version.getSchema().getId()))
-        .map(parsed -> withText(version, parsed.serialized()));
+        .get(registry, schema)
+        .map(
+            parsed ->
+                schema.getNumbering() == 0 ? parsed.serialized() : parsed.serializedWithMapsLast());
+  }
+
+  /** Node's useSchemaId looks up the descriptor that it got, whose order is another identity. */
+  private boolean isServedAs(StoredSchema schema, String text) {
+    return schema.getNumbering() != 0
+        && !text.contains("{")
+        && serialized(schema).equals(Decision.accept(text));
   }
 
   private Decision<SchemaVersion> resolved(SchemaVersion version) {

@@ -10,6 +10,7 @@ import static dev.almadia.v1.SchemaType.SCHEMA_TYPE_PROTOBUF;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Failures;
@@ -21,12 +22,14 @@ import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.DeleteSchemaRequest;
 import dev.almadia.v1.EncodeRequest;
 import dev.almadia.v1.Header;
+import dev.almadia.v1.LookupSchemaRequest;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RegisterSchemaRequest;
 import dev.almadia.v1.Schema;
 import dev.almadia.v1.SchemaCheck;
 import dev.almadia.v1.SchemaType;
 import dev.almadia.v1.TopicConfig;
+import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -48,6 +51,7 @@ class RecordRulesTest {
   private final LiveSubjects liveSubjects = new LiveSubjects();
   private final TopicConfig.Builder config = TopicConfig.newBuilder();
   private Registry registry = Registry.EMPTY;
+  private boolean hasOldReaders;
 
   private void register(String subject, SchemaType type, String text) {
     register(subject, type, text, false);
@@ -101,7 +105,7 @@ class RecordRulesTest {
   private Decision<ByteString> encode(EncodeRequest.Builder request, String json) {
     return RecordEncoder.checkNames(request.build())
         .then(ok -> RecordEncoder.of(registry, cache, request.build(), config.build()))
-        .then(encoder -> encoder.encode(4, json.replace('\'', '"')));
+        .then(encoder -> encoder.encode(4, json.replace('\'', '"'), hasOldReaders));
   }
 
   private RecordDecoder decoder() {
@@ -274,13 +278,107 @@ class RecordRulesTest {
   @Test
   void aRowOfAnOlderReleaseAnswersForEveryNumbering() {
     register("a", SCHEMA_TYPE_PROTOBUF, TILL);
-    registry =
-        registry.with(
-            List.of(Rows.schema(registry.existing(1).toBuilder().clearNumbering().build())));
+    storeAsAnOlderRelease(1);
 
     register("a", SCHEMA_TYPE_PROTOBUF, descriptorOf(1));
 
     assertThat(registry.subject("a").versions()).hasSize(1);
+  }
+
+  private void storeAsAnOlderRelease(int id) {
+    registry =
+        registry.with(
+            List.of(Rows.schema(registry.existing(id).toBuilder().clearNumbering().build())));
+  }
+
+  private Schema lookUpSerialized(String text) {
+    var request =
+        LookupSchemaRequest.newBuilder()
+            .setSubject("orders-value")
+            .setSerialized(true)
+            .setSchema(Schema.newBuilder().setType(SCHEMA_TYPE_PROTOBUF).setText(text));
+    return new SchemaQueries(registry, cache)
+        .lookup(request.build())
+        .value()
+        .getVersion()
+        .getSchema();
+  }
+
+  @Test
+  void theServedDescriptorHasMapsLastUnlessAnOlderReleaseStoredIt() throws Exception {
+    String deep =
+        "syntax = 'proto3'; message A { map<bool, bool> m = 1; message B { message C {} } }";
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, deep);
+    var inner = ofTopic().setMessageName("A.B.C");
+
+    String served = lookUpSerialized(deep).getText();
+
+    var file = FileDescriptorProto.parseFrom(Base64.getDecoder().decode(served));
+    assertThat(file.getMessageType(0).getNestedType(0).getName()).isEqualTo("B");
+    assertThat(lookUpSerialized(served).getId()).isEqualTo(1);
+    assertThat(encode(inner, "{}").value()).isEqualTo(ByteString.fromHex("000000000106000000"));
+    storeAsAnOlderRelease(1);
+    assertThat(lookUpSerialized(deep).getText()).isEqualTo(descriptorOf(1)).isNotEqualTo(served);
+    assertThat(encode(inner, "{}").value()).isEqualTo(ByteString.fromHex("000000000106000200"));
+  }
+
+  @Test
+  void aSchemaOfAnOlderReleaseKeepsItsKeysAndIsNeverRefused() {
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, descriptorOf(1));
+    storeAsAnOlderRelease(1);
+    storeAsAnOlderRelease(2);
+    var sale = ofTopic().setMessageName("Event.Sale");
+
+    assertThat(encode(sale, "{}").value()).isEqualTo(ByteString.fromHex("0000000002040002"));
+    assertThat(encode(sale.setSchemaId(1), "{}").value())
+        .isEqualTo(ByteString.fromHex("0000000001040000"));
+    assertThat(encode(sale.setIsKey(true), "{}").value())
+        .isEqualTo(ByteString.fromHex("0000000001040002"));
+  }
+
+  @Test
+  void olderBrokersGetTheFramesThatTheyRead() {
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
+    register("blobs", SCHEMA_TYPE_AVRO, "'bytes'");
+    hasOldReaders = true;
+
+    assertThat(encode(ofTopic().setMessageName("Event.Refund"), "{}").value())
+        .isEqualTo(ByteString.fromHex("0000000001040004"));
+    assertThat(encode(ofTopic().setSchemaId(2), "'YQ=='").value())
+        .isEqualTo(ByteString.fromHex("00000000020261"));
+  }
+
+  private Decision<ByteString> copyOfFirstId(EncodeRequest.Builder request, String json) {
+    request.addJson(json.replace('\'', '"')).getOriginsBuilder().addItemsBuilder().setSchemaId(1);
+    return RecordEncoder.of(registry, cache, request.build(), config.build())
+        .then(
+            own ->
+                new CopyEncoder(registry, cache, request.build(), config.build(), own)
+                    .encode(0, false));
+  }
+
+  @Test
+  void aDecodedLineWithoutItsMessageIsRefusedIfItMayBeAnother() {
+    register(
+        "orders-value",
+        SCHEMA_TYPE_PROTOBUF,
+        "syntax = 'proto3'; message In { int32 n = 1; bool cash = 2; } message Out { int32 n = 1; }");
+
+    assertThat(copyOfFirstId(ofTopic(), "{'n':1}").error().message()).contains("may be 'Out'");
+    assertThat(copyOfFirstId(ofTopic(), "{'n':1,'cash':true}").isRefused()).isFalse();
+    assertThat(copyOfFirstId(ofTopic().setMessageName("In"), "{'n':1}").isRefused()).isFalse();
+  }
+
+  @Test
+  void anIdOfAnotherRegistryRoundsNoNumberThatTheLatestVersionKeeps() {
+    register("orders-value", SCHEMA_TYPE_AVRO, "'float'");
+    register("orders-value", SCHEMA_TYPE_AVRO, "'double'");
+
+    assertThat(
+            Stream.of("0.123456789012", "0.5", "0.50")
+                .map(json -> Frame.ofPrefix(copyOfFirstId(ofTopic(), json).value()).id()))
+        .containsExactly(2, 1, 1);
   }
 
   @Test

@@ -106,7 +106,9 @@ public enum Feature {
   /** A batch that no replica can read can be given up. */
   LOST_BATCHES("lost-batches", 4),
   /** The registry's mode READONLY_OVERRIDE. Earlier versions would take it for READWRITE. */
-  READONLY_OVERRIDE("readonly-override", 4);
+  READONLY_OVERRIDE("readonly-override", 4),
+  /** Encode frames records as Confluent's clients do. Earlier versions would misread some. */
+  CONFLUENT_FRAMING("confluent-framing", 4);
 
   private final String apiName;
   private final int level;
