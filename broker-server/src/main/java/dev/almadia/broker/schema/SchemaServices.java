@@ -10,6 +10,9 @@ import io.grpc.ServerServiceDefinition;
 
 /** The parts of the schema registry on one broker. Any thread. */
 public final class SchemaServices implements AutoCloseable {
+  /** The heap for each Encode or Decode that runs. One record at the limits takes up to half. */
+  private static final long HEAP_PER_CODING_BYTES = 300 << 20;
+
   private final BrokerContext broker;
   private final SchemaLog log;
   private final ParsedSchemas cache = new ParsedSchemas(Runtime.getRuntime().maxMemory() / 8);
@@ -20,8 +23,9 @@ public final class SchemaServices implements AutoCloseable {
   public SchemaServices(BrokerContext broker, SchemaLog log, long bytesMax, int readThreads) {
     this.broker = broker;
     this.log = log;
+    int codingsMax = (int) Math.max(1, Runtime.getRuntime().maxMemory() / HEAP_PER_CODING_BYTES);
     // One thread of the pool stays free for reads.
-    this.turns = new TopicTurns(Math.max(1, readThreads - 1));
+    this.turns = new TopicTurns(Math.max(1, readThreads - 1), codingsMax, broker::nanoTime);
     this.calls = new RegistryCalls(broker, log, cache, bytesMax, turns);
   }
 

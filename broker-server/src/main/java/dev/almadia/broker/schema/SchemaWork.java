@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.ReadPool;
+import dev.almadia.broker.schema.TopicTurns.Kind;
 import dev.almadia.broker.transport.grpc.CallContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,12 +32,20 @@ final class SchemaWork {
 
   /** Runs work on the registry itself, which counts as one topic. */
   <T> CompletableFuture<T> run(Message request, CallContext call, Supplier<Decision<T>> work) {
-    return run(TopicNames.SCHEMAS, request, call, work);
+    return run(TopicNames.SCHEMAS, Kind.SERIAL, request, call, work);
+  }
+
+  /**
+   * Encodes or decodes. It has a line of its own, so that readers do not hold up a topic's checks.
+   */
+  <T> CompletableFuture<T> run(
+      String topic, Message request, CallContext call, Supplier<Decision<T>> work) {
+    return run("coding of " + topic, Kind.CODING, request, call, work);
   }
 
   /** Runs the work of a request after that of its topic, unless its caller has gone by then. */
-  <T> CompletableFuture<T> run(
-      String topic, Message request, CallContext call, Supplier<Decision<T>> work) {
+  private <T> CompletableFuture<T> run(
+      String topic, Kind kind, Message request, CallContext call, Supplier<Decision<T>> work) {
     long bytes = (long) REQUEST_BYTES + request.getSerializedSize();
     BrokerError busy = Errors.throttled("schema requests", WAITING_BYTES_MAX);
     CompletableFuture<T> result =
@@ -44,7 +53,7 @@ final class SchemaWork {
             ? Async.refused(busy)
             : turns.run(
                 topic,
-                TopicTurns.Kind.SERIAL,
+                kind,
                 () ->
                     pool.supply(
                         () ->

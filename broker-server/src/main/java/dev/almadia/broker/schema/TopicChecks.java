@@ -40,9 +40,6 @@ final class TopicChecks implements SchemaChecks {
   /** How long a batch may hold a thread. Each record is bounded, but a batch can have a million. */
   private static final long WORK_MS = 5_000;
 
-  /** A turn ends with the first record after this time. */
-  private static final long TURN_MS = 20;
-
   private final BrokerContext broker;
   private final SchemaLog log;
   private final ParsedSchemas cache;
@@ -142,7 +139,7 @@ final class TopicChecks implements SchemaChecks {
       Iterators.advance(rest, checked);
       long startNanos = broker.nanoTime();
       // A large batch gets longer turns, because each must find its place again.
-      long turnNanos = TimeUnit.MILLISECONDS.toNanos(TURN_MS) + 4 * (startNanos - openedNanos);
+      long turnNanos = TopicTurns.TURN_NANOS + 4 * (startNanos - openedNanos);
       boolean hasTime = true;
       while (hasTime && rest.hasNext() && bad.size() < BAD_RECORDS_MAX) {
         RecordChecker.Finding finding = checker.check(rest.next());

@@ -11,7 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class TopicTurnsTest {
-  private TopicTurns turns = new TopicTurns(3);
+  private long nowNanos;
+  private TopicTurns turns = new TopicTurns(3, 1, () -> nowNanos);
 
   /** By name, whose first letter is the topic. */
   private final Map<String, CompletableFuture<String>> running = new LinkedHashMap<>();
@@ -44,6 +45,29 @@ class TopicTurnsTest {
   }
 
   @Test
+  void aLongTurnMakesItsTopicSlowForAWhileEvenBetweenCalls() {
+    add(TopicTurns.Kind.SERIAL, "a1", "b1", "c1");
+    nowNanos += TopicTurns.TURN_NANOS;
+    List.of("a1", "b1", "c1").forEach(this::end);
+    add(TopicTurns.Kind.SERIAL, "a2", "b2", "c2", "d1");
+    assertThat(running).containsOnlyKeys("a2", "b2", "d1");
+
+    List.of("a2", "b2", "c2", "d1").forEach(this::end);
+    nowNanos += 100 * TopicTurns.TURN_NANOS;
+    add(TopicTurns.Kind.SERIAL, "a3", "b3", "c3");
+    assertThat(running).containsOnlyKeys("a3", "b3", "c3");
+  }
+
+  @Test
+  void codingWaitsForRoomInTheHeapAndHoldsUpNoOtherWork() {
+    add(TopicTurns.Kind.CODING, "a1", "a2", "b1");
+    add(TopicTurns.Kind.SERIAL, "c1");
+    assertThat(running).containsOnlyKeys("a1", "c1");
+    end("a1");
+    assertThat(running).containsOnlyKeys("b1", "c1");
+  }
+
+  @Test
   void quickTopicsDoNotStarveASlowOne() {
     add(TopicTurns.Kind.PARALLEL, "a1", "b1", "c1", "a2", "b2", "c2");
     add(TopicTurns.Kind.CONTINUED, "d1");
@@ -53,7 +77,7 @@ class TopicTurnsTest {
 
   @Test
   void topicsAlternateOnOneThreadAndBegunWorkGoesFirst() {
-    turns = new TopicTurns(1);
+    turns = new TopicTurns(1, 1, () -> nowNanos);
     add(TopicTurns.Kind.PARALLEL, "a1", "a2", "b1", "b2");
     add(TopicTurns.Kind.CONTINUED, "a0");
     for (String name : List.of("a1", "b1", "a0", "b2", "a2")) {
