@@ -93,7 +93,7 @@ record AnnotationShape(String name, JsonElement shape) {
   private static boolean isDefault(JsonElement value, JsonElement shape) {
     return value.equals(
         shape.isJsonPrimitive()
-            ? new JsonPrimitive(shape.getAsString().replaceFirst(",.*", ""))
+            ? new JsonPrimitive(shape.getAsString().split(",", 2)[0])
             : shape.isJsonObject() ? new JsonObject() : new JsonArray());
   }
 }

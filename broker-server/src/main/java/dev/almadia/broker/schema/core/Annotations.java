@@ -85,7 +85,8 @@ record Annotations(String metadata, String rules) {
 
   /** The property in which a version names its own number; empty if there is none. */
   String number() {
-    return propertiesOf(metadata).get(NUMBER) instanceof JsonPrimitive value
+    return metadata.contains(NUMBER)
+            && propertiesOf(metadata).get(NUMBER) instanceof JsonPrimitive value
         ? value.getAsString()
         : "";
   }

@@ -27,10 +27,10 @@ import java.util.function.Supplier;
  * created never loses to one that is less close.
  */
 final class Ranking {
-  /**
-   * How a version's metadata and rules fit a request. Confluent's registry tries the first three.
-   */
+  /** How a version's metadata and rules fit a request. Confluent's registry stops at INHERITED. */
   private enum Fit {
+    /** Release 0.4.0 gave another id for an empty part, or a default that was written out. */
+    VERBATIM,
     SAME,
     SAME_BUT_FOR_NUMBER,
     INHERITED,
@@ -89,7 +89,10 @@ final class Ranking {
             .toList();
     Comparator<Match> byCloseness = Comparator.comparing(match -> closeness(match.schema()));
     Optional<Match> created =
-        matches.stream().filter(match -> mayHaveCreated(subject, match)).max(byCloseness);
+        matches.stream()
+            .sorted(byCloseness.reversed())
+            .filter(match -> mayHaveCreated(subject, match))
+            .findFirst();
     return matches.stream()
         .filter(
             match -> matches.size() == 1 || byCloseness.compare(match, created.orElse(match)) >= 0)
@@ -128,6 +131,9 @@ final class Ranking {
             : subject.latest();
     return version -> {
       StoredSchema schema = schemaOf(version);
+      if (Annotations.of(schema).equals(Annotations.of(sent))) {
+        return new Match(version, schema, Fit.VERBATIM);
+      }
       Annotations stored = Annotations.of(schema).withoutNumber();
       String its = Annotations.of(schema).number();
       boolean fits =
