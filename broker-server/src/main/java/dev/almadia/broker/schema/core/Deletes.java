@@ -163,8 +163,9 @@ public final class Deletes {
         (named.isEmpty() ? "a topic" : "topic " + named)
             + " may still hold records of schema id "
             + listed(versions.values().stream().map(StoredVersion::getId))
-            + ", which this delete can make unreadable. To get an id back, set the subject's mode"
-            + " to IMPORT, and register the same schema and metadata with that id through the API."
+            + ", which this delete can make unreadable. To get an id back, an administrator sets"
+            + " the subject's mode to IMPORT with force, registers the same schema, references,"
+            + " metadata and rules with the old id and version through the API, and resets the mode."
             + " An ordinary registration gives another id");
   }
 

@@ -104,9 +104,8 @@ public final class Imports {
     int id = sent.getId();
     StoredSchema row = registry.row(id);
     boolean isLive = registry.schema(id) != null;
-    if (row != null
-        && !Identities.of(row).equals(Identities.of(parsed))
-        && (isLive || !reuseDeletedIds)) {
+    boolean isSame = row != null && Identities.of(row).equals(Identities.of(parsed));
+    if (row != null && !isSame && (isLive || !reuseDeletedIds)) {
       return Decision.refuse(
           SchemaErrors.notPermitted(
               isLive
@@ -129,8 +128,8 @@ public final class Imports {
     }
     // An id that returns keeps its GUID, which would otherwise be forgotten.
     ByteString wanted = row != null && !reuseDeletedIds ? row.getGuid() : guid;
-    return Annotations.of(parsed)
-        .check()
+    // It can only return with the metadata that it had, even if that is malformed.
+    return (isSame ? Decision.ok() : Annotations.of(parsed).check())
         .then(ok -> guidFor(registry, parsed, wanted, reuseDeletedIds))
         .map(given -> List.of(Rows.schema(parsed.toBuilder().setId(id).setGuid(given).build())));
   }
