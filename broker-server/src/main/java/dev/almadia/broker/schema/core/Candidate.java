@@ -44,9 +44,10 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
         candidate -> {
           Annotations sent = Annotations.of(candidate.stored());
           return sent.check()
+              .then(ok -> RuleSets.completed(sent.rules()))
+              .map(rules -> new Annotations(sent.metadata(), rules))
               .map(
-                  ok ->
-                      candidate.with(subject == null ? sent : sent.inheriting(registry, subject)));
+                  own -> candidate.with(subject == null ? own : own.inheriting(registry, subject)));
         });
   }
 

@@ -245,11 +245,49 @@ class SchemaIdsTest {
         .containsExactly(2, 2, 1);
     assertThat(
             ids(
-                ruled("{'domainRules':[{'name':'r'}]}"),
+                ruled("{'domainRules':[{'name':'r','type':'CEL'}]}"),
                 ruled(
-                    "{'domainRules':[{'name':'r','kind':'TRANSFORM','disabled':false}],'migrationRules':[]}"),
-                ruled("{'domainRules':[{'name':'r','disabled':true}]}")))
+                    "{'domainRules':[{'name':'r','type':'CEL','kind':'TRANSFORM','disabled':false}],'migrationRules':[]}"),
+                ruled("{'domainRules':[{'name':'r','type':'CEL','disabled':true}]}")))
         .containsExactly(3, 3, 4);
+  }
+
+  @Test
+  void aLaterVersionWithEmptyMetadataTakesNoIdOver() {
+    store("s", STRING, with(STRING, "{'tags':{}}"), ruled("{}"));
+    assertThat(ids(STRING, with(STRING, "{'tags':{}}"), ruled("{}"))).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void aNewRuleGetsTheDefaultsThatClientsNeed() {
+    Schema sent = ruled("{'domainRules':[{'name':'r','type':'ENCRYPT','disabled':'false'}]}");
+    assertThat(ids(sent, sent)).containsExactly(1, 1);
+    assertThat(registry.existing(1).getRuleSetJson().replace('"', '\''))
+        .contains("'disabled':false,'kind':'TRANSFORM','mode':'WRITEREAD'");
+  }
+
+  @Test
+  void aRuleThatCannotRunIsRefusedUnlessItIsStored() {
+    for (String rules :
+        List.of(
+            "{'domainRules':[{'name':'r'}]}",
+            "{'domainRules':[{'type':'CEL'}]}",
+            "{'encodingRules':[{'name':'r','type':'CEL','mode':'UPGRADE'}]}",
+            "{'migrationRules':[{'name':'r','type':'CEL'}]}")) {
+      assertThat(register(ruled(rules)).error().message()).contains("needs a name, a type");
+      store("s", ruled(rules));
+      assertThat(register(ruled(rules)).value().getCreated()).isFalse();
+    }
+  }
+
+  @Test
+  void aDeletedIdReturnsWithItsMalformedMetadata() {
+    Schema typo = with(STRING, "{'tags':['PII']}");
+    store("s", typo);
+    registry =
+        registry.with(List.of(Rows.version("s", 1, null), Rows.retired(registry.existing(1))));
+    configure(SubjectConfig.newBuilder().setMode(SubjectMode.SUBJECT_MODE_IMPORT));
+    assertThat(ids(typo.toBuilder().setId(1).build())).containsExactly(1);
   }
 
   @Test
