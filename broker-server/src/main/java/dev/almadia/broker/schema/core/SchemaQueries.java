@@ -119,26 +119,42 @@ public final class SchemaQueries {
         .then(
             subject ->
                 Candidate.existing(registry, cache, request.getSchema())
-                    .map(candidate -> best(request, subject, candidate)))
-        .then(found -> orNotFound(request.getSubject(), found))
+                    .then(candidate -> best(request, subject, candidate)))
         .then(version -> inFormat(version, request.getSerialized()))
         .map(version -> LookupSchemaResponse.newBuilder().setVersion(version).build());
   }
 
-  private Optional<SchemaVersion> best(
+  private Decision<SchemaVersion> best(
       LookupSchemaRequest request, Subject subject, Candidate candidate) {
     boolean normalizes =
         request.getNormalize() || SubjectConfigs.effective(registry, subject.name()).getNormalize();
     Ranking ranking = new Ranking(registry, cache, candidate, normalizes);
     Predicate<Map.Entry<Integer, StoredVersion>> isWanted =
         version -> request.getIncludeDeleted() || !version.getValue().getDeleted();
-    return ranking
-        .best(subject, isWanted)
-        .or(
-            () ->
-                ranking.best(
-                    subject, isWanted, other -> isServedAs(other, request.getSchema().getText())))
-        .or(() -> ranking.best(subject, isWanted, candidate::resembles));
+    Candidate writer = normalizes ? candidate.normalized() : candidate;
+    Optional<SchemaVersion> found =
+        ranking
+            .best(subject, isWanted)
+            .or(
+                () ->
+                    ranking.best(
+                        subject,
+                        isWanted,
+                        other -> isServedAs(other, request.getSchema().getText())))
+            .or(
+                () ->
+                    ranking.best(
+                        subject,
+                        isWanted,
+                        other -> writer.isNumberedAs(other) && writer.resembles(other)));
+    if (found.isEmpty() && ranking.best(subject, isWanted, writer::resembles).isPresent()) {
+      return Decision.refuse(
+          SchemaErrors.schemaNotFound(
+              "that numbers its messages like this in subject "
+                  + SchemaErrors.quoted(subject.name())
+                  + "; let the serializer register its own, or declare nested messages before maps"));
+    }
+    return orNotFound(subject.name(), found);
   }
 
   private static Decision<SchemaVersion> orNotFound(String subject, Optional<SchemaVersion> found) {
