@@ -145,6 +145,10 @@ final class Regex {
     if (token.startsWith("\\p{") || token.startsWith("\\P{")) {
       return property(token);
     }
+    if (token.matches("\\\\c[a-z]")) {
+      // Java reads only a capital as a control character.
+      return "\\c" + Character.toUpperCase(token.charAt(2));
+    }
     return switch (token) {
       case "\\s" -> "[\\s\\p{Z}\\x{feff}]";
       case "\\S" -> "[^\\s\\p{Z}\\x{feff}]";

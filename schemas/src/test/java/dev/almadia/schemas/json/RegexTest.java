@@ -50,6 +50,11 @@ class RegexTest {
     compareMatches(30);
   }
 
+  @Test
+  void aControlEscapeMayHaveASmallLetter() {
+    assertThat(finds("^\\cj\\cJ$", "\n\n")).isTrue();
+  }
+
   private void compareMatches(int seeds) {
     for (int seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed * 7_919L);
