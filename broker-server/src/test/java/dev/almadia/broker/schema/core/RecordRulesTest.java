@@ -276,19 +276,19 @@ class RecordRulesTest {
   }
 
   @Test
-void aDescriptorFindsNoNewTextThatIsNumberedDifferently() {
-register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
-var request = LookupSchemaRequest.newBuilder().setSubject("orders-value");
-request.getSchemaBuilder().setType(SCHEMA_TYPE_PROTOBUF).setText(descriptorOf(1));
-var queries = new SchemaQueries(registry, cache);
+  void aDescriptorFindsNoNewTextThatIsNumberedDifferently() {
+    register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
+    var request = LookupSchemaRequest.newBuilder().setSubject("orders-value");
+    request.getSchemaBuilder().setType(SCHEMA_TYPE_PROTOBUF).setText(descriptorOf(1));
+    var queries = new SchemaQueries(registry, cache);
 
-assertThat(queries.lookup(request.build()).error().message()).contains("before maps");
-assertThat(queries.lookup(request.setNormalize(true).build()).isRefused()).isFalse();
-storeAsAnOlderRelease(1);
-assertThat(lookUpSerialized(descriptorOf(1)).getId()).isEqualTo(1);
-}
+    assertThat(queries.lookup(request.build()).error().message()).contains("before maps");
+    assertThat(queries.lookup(request.setNormalize(true).build()).isRefused()).isFalse();
+    storeAsAnOlderRelease(1);
+    assertThat(lookUpSerialized(descriptorOf(1)).getId()).isEqualTo(1);
+  }
 
-@Test
+  @Test
   void aRowOfAnOlderReleaseAnswersForEveryNumbering() {
     register("a", SCHEMA_TYPE_PROTOBUF, TILL);
     storeAsAnOlderRelease(1);
