@@ -9,14 +9,15 @@ import java.util.regex.Pattern;
 public final class FloatingPoint {
   private static final Pattern NOT_ZERO = Pattern.compile("[^1-9eE]*+[1-9]");
 
-  /** A float holds every whole number of fewer digits. */
-  private static final Pattern LARGE_WHOLE = Pattern.compile("[-+]?\\d{8,}");
+  /** A double holds every whole number of fewer digits. */
+  private static final Pattern LARGE_WHOLE = Pattern.compile("[-+]?\\d{16,}");
 
   private FloatingPoint() {}
 
   /**
-   * Rounds a fraction to the nearest value. It refuses a number that would become infinite or zero,
-   * and a whole number whose digits would change, because that may be an id.
+   * Rounds to the nearest value. It refuses a number that would become infinite or zero, and a
+   * whole number that a double would change, because that may be an id. A float rounds whole
+   * numbers too, because JavaScript prints ordinary amounts as such.
    *
    * @param text a number of bounded length, NaN, Infinity or -Infinity
    */
@@ -27,11 +28,11 @@ public final class FloatingPoint {
     if ((value == 0 || Double.isInfinite(value)) && NOT_ZERO.matcher(text).lookingAt()) {
       throw refusal.apply("the number is out of the range of " + type);
     }
-    if (LARGE_WHOLE.matcher(text).matches()) {
+    if (!isFloat && LARGE_WHOLE.matcher(text).matches()) {
       // Zeros at the end do not count: JavaScript prints 2^64 as 18446744073709552000.
       BigDecimal written = new BigDecimal(text).stripTrailingZeros();
       if (written.subtract(new BigDecimal(value)).abs().compareTo(written.ulp()) >= 0) {
-        throw refusal.apply("a " + type + " would change this whole number; add .0 to round it");
+        throw refusal.apply("a double would change this whole number; add .0 to round it");
       }
     }
     return value;

@@ -134,7 +134,6 @@ class AvroRecordsTest {
           'float'               | 3.402824e38                  | the number is out of the range of float
           'float'               | 1e-50                        | the number is out of the range of float
           'double'              | 1e-400                       | the number is out of the range of double
-          'float'               | 16777217                     | a float would change this whole number
           'double'              | 9007199254740993             | a double would change this whole number
           'string'              | '\\ud800'                    | the string has half of a surrogate pair
           'bytes'               | '!'                          | expected bytes in base64

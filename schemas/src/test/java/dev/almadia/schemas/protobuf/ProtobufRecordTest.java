@@ -116,7 +116,7 @@ class ProtobufRecordTest {
           {"any":{},"value":null,"mask":"a.itemName,id"}      |
           {"mask":"item_name,*"}                              | {"mask":"itemName,*"}
           {"small":-0.0,"value":-0.0}                         |
-          {"small":16777217.0,"wait":"1.5000000000s"}         | {"small":1.6777216E7,"wait":"1.500s"}
+          {"small":16777217,"wait":"1.5000000000s"}           | {"small":1.6777216E7,"wait":"1.500s"}
           {"value":18446744073709552000}                      | {"value":1.8446744073709552E19}
           {"id":1,"any":{"@type":"x/p.B","@unknown":"/w=="}}  |
           {"@unknown":"CAL4AQE="}                             | {"id":2,"@unknown":"+AEB"}
@@ -151,7 +151,6 @@ class ProtobufRecordTest {
           {"small":1e39}                       | /small: the number is out of the range of float
           {"small":3.402824e38}                | /small: the number is out of the range of float
           {"small":1e-46}                      | /small: the number is out of the range of float
-          {"small":16777217}                   | /small: a float would change this whole number
           {"small":"5d"}                       | /small: expected float
           {"value":1e-400}                     | /value: the number is out of the range of double
           {"value":{"a":9007199254740993}}     | /value/a: a double would change this whole number
