@@ -195,6 +195,10 @@ class SchemaServiceServicer(object):
 
         Access: any principal
         Access: TOPIC_DESCRIBE on topic if set
+        Access: nothing on origins.items.stored.key
+        Access: nothing on origins.items.stored.value
+        Access: nothing on origins.items.stored.headers.value
+        Access: nothing on origins.items.stored.record_id
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
