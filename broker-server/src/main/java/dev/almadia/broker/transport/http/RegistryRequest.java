@@ -139,11 +139,11 @@ record RegistryRequest(Exchange exchange, Rpcs rpcs, Map<String, String> segment
         exchange::fail);
   }
 
-  /**
-   * Adds a header, because clients fix the body's form. The text is ASCII without double quotes.
-   */
-  void warn(String text) {
-    exchange.headers().add("warning", "299 - \"" + text + "\"");
+  /** Adds a header, because clients fix the body's form. */
+  void warn(List<String> warnings) {
+    if (!warnings.isEmpty()) {
+      exchange.headers().add("warning", WarningHeader.of(warnings));
+    }
   }
 
   /** Answers with the text of a JSON value, or of a schema. */

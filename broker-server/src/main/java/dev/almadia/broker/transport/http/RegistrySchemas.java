@@ -75,6 +75,7 @@ final class RegistrySchemas {
           if (isReadOnly && registered.getCreated()) {
             throw OriginPolicy.readOnlyRegistry();
           }
+          request.warn(registered.getWarningsList());
           respondInFormat(request, registered.getVersion());
         });
   }
@@ -145,7 +146,8 @@ final class RegistrySchemas {
         result -> {
           JsonObject json = new JsonObject();
           json.addProperty("is_compatible", result.getCompatible());
-          // Java's client takes any message for a conflict, so warnings stay out.
+          // Java's client takes any message for a conflict, so warnings stay out of the body.
+          request.warn(result.getWarningsList());
           if (request.flag("verbose")) {
             JsonArray messages = new JsonArray();
             result.getConflictsList().forEach(messages::add);
@@ -248,7 +250,7 @@ final class RegistrySchemas {
         deleted -> {
           JsonArray versions = new JsonArray();
           deleted.getVersionsList().forEach(versions::add);
-          deleted.getWarningsList().forEach(request::warn);
+          request.warn(deleted.getWarningsList());
           request.respond(wanted.hasVersion() ? versions.get(0) : versions);
         });
   }

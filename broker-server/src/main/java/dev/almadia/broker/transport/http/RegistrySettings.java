@@ -13,6 +13,7 @@ import dev.almadia.v1.SubjectConfig;
 import dev.almadia.v1.SubjectMode;
 import dev.almadia.v1.UpdateSubjectConfigRequest;
 import dev.almadia.v1.UpdateSubjectConfigResponse;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Serves /config and /mode of Confluent's registry API. Steps of the exchange. */
@@ -75,7 +76,8 @@ final class RegistrySettings {
       }
     }
     if (change.getConfig().getValidateRules()) {
-      request.warn("the registry checks the form of rules; only clients check their expressions");
+      request.warn(
+          List.of("the registry checks the form of rules; only clients check their expressions"));
     }
     update(request, change, changed -> request.respond(describe(NEW_LEVEL, change.getConfig())));
   }

@@ -303,6 +303,18 @@ class RegistryRoutesTest {
   }
 
   @Test
+  void aRegistrationAndItsCheckPassTheirWarningsOn() throws Exception {
+    String millis = "{schema:'{\"type\":\"long\",\"logicalType\":\"timestamp-millis\"}'}";
+    String path = "/subjects/timed/versions";
+    assertThat(call(1, "POST " + path, millis).headers()).doesNotContainKey("warning");
+    for (String route : List.of("POST /compatibility", "POST ")) {
+      Response answer = call(1, route + path, millis.replace("millis", "micros"));
+      assertThat(answer.status()).isEqualTo(200);
+      assertThat(answer.headers().get("warning")).startsWith("299 - \"when the new schema reads");
+    }
+  }
+
+  @Test
   void aPermanentDeleteSaysHowToGetTheIdBack() throws Exception {
     int id = register("undone", "{schema:'\"float\"'}");
     assertThat(call(1, "DELETE /subjects/undone", "").headers()).doesNotContainKey("warning");
