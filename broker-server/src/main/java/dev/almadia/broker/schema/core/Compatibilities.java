@@ -147,7 +147,7 @@ public final class Compatibilities {
     }
     for (Map.Entry<Integer, StoredVersion> version : versions) {
       if (config.getCompatibility() == Compatibility.COMPATIBILITY_NONE
-          || conflicts.size() == SchemaLimits.FINDINGS) {
+          || conflicts.size() >= SchemaLimits.FINDINGS) {
         break;
       }
       Decision<ParsedSchema> old =
