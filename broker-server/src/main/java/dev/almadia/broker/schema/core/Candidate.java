@@ -212,8 +212,11 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
   boolean resembles(StoredSchema other) {
     return stored.getType() == other.getType()
         && stored.getLookupIdentity().equals(other.getLookupIdentity())
-        && (stored.getType() == SchemaType.SCHEMA_TYPE_AVRO
-            || new HashSet<>(stored.getReferenceIdsList())
-                .equals(new HashSet<>(other.getReferenceIdsList())));
+        && (stored.getType() == SchemaType.SCHEMA_TYPE_AVRO || hasReferencesOf(other));
+  }
+
+  boolean hasReferencesOf(StoredSchema other) {
+    return new HashSet<>(stored.getReferenceIdsList())
+        .equals(new HashSet<>(other.getReferenceIdsList()));
   }
 }

@@ -45,6 +45,7 @@ final class Ranking {
   private final ParsedSchemas cache;
   private final Candidate candidate;
   private final StoredSchema sent;
+  private final Annotations completed;
   private final boolean normalizes;
   private final Supplier<Spelling> spelling;
   private final Map<Integer, Integer> closenessById = new HashMap<>();
@@ -54,6 +55,8 @@ final class Ranking {
     this.cache = cache;
     this.candidate = normalizes ? candidate.normalized() : candidate;
     this.sent = candidate.stored();
+    this.completed =
+        new Annotations(sent.getMetadataJson(), RuleSets.asStored(sent.getRuleSetJson()));
     this.normalizes = normalizes;
     this.spelling = Suppliers.memoize(() -> Spelling.of(candidate.stored()));
   }
@@ -63,6 +66,7 @@ final class Ranking {
     return registry
         .schemasEqualTo(sent)
         .filter(candidate::isNumberedAs)
+        .filter(RuleSets.runningLike(sent))
         .min(Comparator.comparing(this::closeness).reversed().thenComparing(StoredSchema::getId));
   }
 
@@ -150,7 +154,10 @@ final class Ranking {
   private boolean mayHaveCreated(Subject subject, Match match) {
     int number = match.version().getKey();
     Map.Entry<Integer, StoredVersion> before = subject.versions().lowerEntry(number);
-    Annotations own = Annotations.of(sent);
+    Annotations own =
+        match.schema().getRuleSetJson().equals(completed.rules())
+            ? completed
+            : Annotations.of(sent);
     Annotations inherited = before == null ? own : own.or(Annotations.of(schemaOf(before)));
     return List.of(own, inherited, inherited.renumbered(number))
         .contains(Annotations.of(match.schema()));

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The rules of RegisterSchema. */
@@ -43,8 +44,16 @@ public final class Registrations {
       return SubjectNames.check(request.getSubject()).map(ok -> Optional.empty());
     }
     return Candidate.existing(registry, cache, request.getSchema())
-        .map(candidate -> ranking(candidate).best(subject, this::isWanted))
+        .map(
+            candidate ->
+                ranking(candidate).best(subject, notCorrectedBy(candidate).and(this::isWanted)))
         .map(best -> best.map(one -> RegisterSchemaResponse.newBuilder().setVersion(one).build()));
+  }
+
+  /** Clients may skip a stored rule that lacks its defaults, so writing them out adds a version. */
+  private Predicate<Map.Entry<Integer, StoredVersion>> notCorrectedBy(Candidate candidate) {
+    Predicate<StoredSchema> runs = RuleSets.runningLike(candidate.stored());
+    return version -> runs.test(registry.existing(version.getValue().getId()));
   }
 
   private boolean isWanted(Map.Entry<Integer, StoredVersion> version) {

@@ -6,7 +6,9 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.internal.v1.StoredSchema;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Makes sure that clients run the rules of a new version. Confluent's registry writes a rule's kind
@@ -18,7 +20,7 @@ final class RuleSets {
 
   /** Takes a rule set that has the right shape. */
   static Decision<String> completed(String json) {
-    if (!(JsonParser.parseString(json) instanceof JsonObject set)) {
+    if (json.isEmpty() || !(JsonParser.parseString(json) instanceof JsonObject set)) {
       return Decision.accept(json);
     }
     for (String list : List.of("migrationRules", "domainRules", "encodingRules")) {
@@ -43,6 +45,22 @@ final class RuleSets {
       }
     }
     return Annotations.canonical("ruleSet", set.toString());
+  }
+
+  /** What a registration stores for any rule set; the same text if it would be refused. */
+  static String asStored(String json) {
+    Decision<String> stored = new Annotations("", json).check().then(ok -> completed(json));
+    return stored.isRefused() ? json : stored.value();
+  }
+
+  /** Complete rules never take the id of equal ones that lack their defaults. */
+  static Predicate<StoredSchema> runningLike(StoredSchema sent) {
+    boolean isComplete = !sent.getRuleSetJson().isEmpty() && !lacksDefaults(sent.getRuleSetJson());
+    return other -> !isComplete || !lacksDefaults(other.getRuleSetJson());
+  }
+
+  private static boolean lacksDefaults(String json) {
+    return !asStored(json).equals(json);
   }
 
   private static String text(JsonObject rule, String field, String otherwise) {

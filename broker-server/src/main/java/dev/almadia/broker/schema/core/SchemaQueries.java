@@ -140,7 +140,9 @@ public final class SchemaQueries {
                     ranking.best(
                         subject,
                         isWanted,
-                        other -> isServedAs(other, request.getSchema().getText())))
+                        other ->
+                            candidate.hasReferencesOf(other)
+                                && isServedAs(other, request.getSchema().getText())))
             .or(
                 () ->
                     ranking.best(

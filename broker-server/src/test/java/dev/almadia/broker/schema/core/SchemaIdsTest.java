@@ -267,6 +267,42 @@ class SchemaIdsTest {
   }
 
   @Test
+  void aRequestWhoseRuleWasCompletedKeepsTheVersionThatInherited() {
+    Schema.Builder rule = ruled("{'domainRules':[{'name':'r','type':'CEL'}]}").toBuilder();
+    Schema sent = rule.mergeFrom(json("{'type':'string','title':'t'}")).build();
+    Schema reordered = rule.mergeFrom(json("{'title':'t','type':'string'}")).build();
+    assertThat(ids(with(json("{'type':'string'}"), OWNER), sent, with(reordered, "{}"), sent))
+        .containsExactly(1, 2, 3, 2);
+  }
+
+  @Test
+  void aStoredRuleThatClientsSkipCanBeCorrected() {
+    Schema skipped = ruled("{'domainRules':[{'name':'r','type':'ENCRYPT'}]}");
+    Schema whole =
+        ruled(
+            "{'domainRules':[{'name':'r','type':'ENCRYPT','kind':'TRANSFORM','mode':'WRITEREAD'}]}");
+    store("s", skipped);
+    assertThat(ids(whole, whole, skipped)).containsExactly(2, 2, 1);
+    request.setSubject("other");
+    assertThat(ids(whole)).containsExactly(2);
+  }
+
+  @Test
+  void aServedDescriptorIsNotFoundWithOtherReferences() {
+    store("used", proto("message U { int32 a = 1; }"), proto("message U { string b = 2; }"));
+    String text = "import 'u'; message A { map<string, U> m = 1; message B {} }";
+    SchemaVersion version = version(referring(proto(text), "u"));
+    SchemaQueries queries = new SchemaQueries(registry, cache);
+    var lookup =
+        LookupSchemaRequest.newBuilder()
+            .setSubject("s")
+            .setSchema(queries.inFormat(version, true).value().getSchema());
+    assertThat(queries.lookup(lookup.build()).isRefused()).isFalse();
+    lookup.getSchemaBuilder().getReferencesBuilder(0).setVersion(2);
+    assertThat(queries.lookup(lookup.build()).isRefused()).isTrue();
+  }
+
+  @Test
   void aRuleThatCannotRunIsRefusedUnlessItIsStored() {
     for (String rules :
         List.of(
