@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.core;
 
+import dev.almadia.v1.MirrorGap;
+import dev.almadia.v1.MirrorGapKind;
 import dev.almadia.v1.MirrorNote;
 import java.util.Set;
 
@@ -19,6 +21,9 @@ public enum MirrorCode {
   TOMBSTONES_AT_RISK,
   GROUPS_NOT_COPIED,
   SETTINGS_NOT_COPIED,
+  QUEUES_NOT_COPIED,
+  SCHEMAS_NOT_COPIED,
+  NOT_COMPARED,
   NAME_TAKEN,
   NOT_CREATED,
   NOT_ADOPTED,
@@ -32,6 +37,11 @@ public enum MirrorCode {
 
   public MirrorNote note(String message) {
     return MirrorNote.newBuilder().setCode(name()).setMessage(message).build();
+  }
+
+  /** The topic is empty if the gap concerns the whole mirror. */
+  public MirrorGap gap(MirrorGapKind kind, String topic, String message) {
+    return MirrorGap.newBuilder().setKind(kind).setTopic(topic).setNote(note(message)).build();
   }
 
   public boolean isOf(MirrorNote note) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.mirror;
 
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.mirror.core.SourceGroups;
 import dev.almadia.broker.mirror.core.SourcePartition;
@@ -9,6 +11,7 @@ import dev.almadia.broker.partition.core.mirror.Fetched;
 import dev.almadia.broker.partition.core.mirror.SourceRange;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.Topic;
+import io.grpc.MethodDescriptor;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +39,28 @@ public interface MirrorSource extends AutoCloseable {
    * @param differences what a person should know about the others
    */
   record Configs(Map<String, String> values, List<String> differences) {}
+
+  /** What a source is. */
+  enum Kind {
+    KAFKA,
+    /** Almadia before 0.5.0, which shows only what Kafka's protocol has. */
+    OLD_ALMADIA,
+    ALMADIA
+  }
+
+  default CompletableFuture<Kind> kind() {
+    return CompletableFuture.completedFuture(Kind.KAFKA);
+  }
+
+  /**
+   * Calls a method that only reads, on a source of the kind ALMADIA. A refusal is the source's own
+   * answer.
+   */
+  default <Q, R> CompletableFuture<Decision<R>> call(MethodDescriptor<Q, R> method, Q request) {
+    return CompletableFuture.failedFuture(
+        MirrorErrors.ofSource(
+            MirrorCode.SOURCE_REFUSED.note("the source is not Almadia 0.5.0 or later")));
+  }
 
   /** Describes those of the named topics that exist; all topics for null. */
   CompletableFuture<Description> describe(@Nullable Collection<String> topics);

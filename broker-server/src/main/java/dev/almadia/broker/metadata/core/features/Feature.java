@@ -108,7 +108,9 @@ public enum Feature {
   /** The registry's mode READONLY_OVERRIDE. Earlier versions would take it for READWRITE. */
   READONLY_OVERRIDE("readonly-override", 4),
   /** Encode frames records as Confluent's clients do. Earlier versions would misread some. */
-  CONFLUENT_FRAMING("confluent-framing", 4);
+  CONFLUENT_FRAMING("confluent-framing", 4),
+  /** Mirrors also copy all topic settings, schemas, queue groups and deletions of groups. */
+  WHOLE_MIRRORS("whole-mirrors", 4);
 
   private final String apiName;
   private final int level;
