@@ -6,13 +6,9 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
-import dev.almadia.v1.DescribeMirrorResponse;
-import dev.almadia.v1.MirrorTopic;
-import dev.almadia.v1.MirrorTopicState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -21,7 +17,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "describe",
     description = {
-      "Show the state and the lag of a mirror's topics.",
+      "Show a mirror's topics, which groups can move, and what the copy lacks.",
       "BEHIND is the lag in offsets, and BY the lag in time."
     },
     footer = {
@@ -30,8 +26,6 @@ import picocli.CommandLine.Parameters;
       ""
     })
 final class DescribeCommand extends MirrorCommand {
-  private static final long POLL_MS = 300;
-
   @Parameters(index = "1..*", paramLabel = "TOPIC", description = "Names of topics (default: all)")
   private List<String> topics = new ArrayList<>();
 
@@ -40,14 +34,15 @@ final class DescribeCommand extends MirrorCommand {
 
   @Option(
       names = "--until-caught-up",
-      description = "First wait until the topics have all that the source has now")
+      description =
+          "First wait until the copy is complete, with all records that the source has now")
   private boolean waits;
 
   @Option(
       names = "--wait-at-most",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "End that wait with exit code 6 (default: only if a topic stops or is skipped)")
+      description = "End that wait with exit code 6 (default: only if waiting cannot help)")
   private @Nullable Duration limit;
 
   @Override
@@ -55,43 +50,19 @@ final class DescribeCommand extends MirrorCommand {
     if (limit != null && !waits) {
       throw CliException.usage("--wait-at-most needs --until-caught-up");
     }
-    long startNanos = System.nanoTime();
-    try (AlmadiaClient client = connect()) {
-      while (true) {
-        Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
-        DescribeMirrorResponse described = describe(client, topics, partitions);
-        List<MirrorTopic> behind =
-            described.getTopicsList().stream()
-                .filter(topic -> waits && !isCaughtUp(topic, waited))
-                .toList();
-        Optional<MirrorTopic> stuck =
-            behind.stream()
-                .filter(
-                    topic ->
-                        MirrorView.isSkipped(topic)
-                            || topic.getState() == MirrorTopicState.MIRROR_TOPIC_STATE_STOPPED)
-                .findFirst();
-        if (behind.isEmpty()
-            || (limit == null ? stuck.isPresent() : waited.compareTo(limit) >= 0)) {
-          output().tree(Json.of(described), () -> MirrorView.status(described));
-          if (behind.isEmpty()) {
-            return ExitCode.OK;
-          }
-          MirrorTopic first = stuck.orElse(behind.get(0));
-          throw new CliException(
-              ExitCode.UNAVAILABLE,
-              "topic '"
-                  + first.getTopic()
-                  + "' has not caught up; it is "
-                  + MirrorView.state(first));
-        }
-        Thread.sleep(POLL_MS);
+    try (AlmadiaClient client = waits ? connectForSource() : connect()) {
+      CopyWait.Result result =
+          waits
+              ? CopyWait.until(
+                  client.mirrors(),
+                  requestOf(topics, partitions),
+                  (last, waited) -> limit == null ? last.isBlocked() : waited.compareTo(limit) >= 0)
+              : new CopyWait.Result(describe(client, topics, partitions), List.of());
+      output().tree(Json.of(result.described()), () -> MirrorView.status(result.described()));
+      if (!result.gaps().isEmpty()) {
+        throw new CliException(ExitCode.UNAVAILABLE, MirrorView.incomplete(result.gaps()));
       }
+      return ExitCode.OK;
     }
-  }
-
-  private static boolean isCaughtUp(MirrorTopic topic, Duration waited) {
-    return MirrorView.isPromoted(topic)
-        || (topic.hasLagMs() && topic.getLagMs() < waited.toMillis());
   }
 }

@@ -35,13 +35,14 @@ abstract class MirrorCommand extends ClientCommand {
 
   final DescribeMirrorResponse describe(
       AlmadiaClient client, List<String> topics, boolean partitions) {
-    return client
-        .mirrors()
-        .describe(
-            DescribeMirrorRequest.newBuilder()
-                .setMirror(name)
-                .addAllTopics(topics)
-                .setPartitions(partitions)
-                .build());
+    return client.mirrors().describe(requestOf(topics, partitions));
+  }
+
+  final DescribeMirrorRequest requestOf(List<String> topics, boolean partitions) {
+    return DescribeMirrorRequest.newBuilder()
+        .setMirror(name)
+        .addAllTopics(topics)
+        .setPartitions(partitions)
+        .build();
   }
 }

@@ -6,11 +6,16 @@ import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.v1.DescribeMirrorResponse;
 import dev.almadia.v1.Mirror;
+import dev.almadia.v1.MirrorCompleteness;
+import dev.almadia.v1.MirrorGap;
+import dev.almadia.v1.MirrorGapKind;
+import dev.almadia.v1.MirrorGroup;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.MirrorTopicState;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Shows mirrors to people. Notes stand below the tables, so that a narrow terminal cuts none. */
@@ -78,7 +83,68 @@ final class MirrorView {
         described.getTopicsList().stream().anyMatch(one -> one.getPartitionsCount() > 0);
     return table.render()
         + (hasPartitions ? "\n" + partitions.render() : "")
-        + notes(described.getTopicsList(), described.getNotesList());
+        + groups(described.getGroupsList())
+        + notesAndGaps(described);
+  }
+
+  private static String groups(List<MirrorGroup> groups) {
+    Table table = new Table("GROUP", "KIND", "STATE", "REASON");
+    groups.forEach(
+        one ->
+            table.row(
+                one.getGroup().isEmpty() ? "''" : one.getGroup(),
+                one.getQueue() ? "queue" : "consumer",
+                one.getState()
+                    .name()
+                    .replace("MIRROR_GROUP_STATE_", "")
+                    .replace('_', ' ')
+                    .toLowerCase(Locale.ROOT),
+                one.getReason()));
+    return groups.isEmpty() ? "" : "\n" + table.render();
+  }
+
+  /** A note that is also a gap stands once. */
+  private static String notesAndGaps(DescribeMirrorResponse described) {
+    Set<String> gaps =
+        described.getCompleteness().getGapsList().stream()
+            .map(MirrorView::line)
+            .collect(Collectors.toSet());
+    String notes =
+        notes(described.getTopicsList(), described.getNotesList())
+            .lines()
+            .map(line -> line + "\n")
+            .filter(line -> !gaps.contains(line))
+            .collect(Collectors.joining());
+    return (notes.isBlank() ? "" : notes)
+        + gaps(described)
+        + (described.getCompleteness().getComplete() ? "\nThe copy is complete.\n" : "");
+  }
+
+  static String gaps(DescribeMirrorResponse described) {
+    MirrorCompleteness all = described.getCompleteness();
+    return gaps(all, MirrorGapKind.MIRROR_GAP_KIND_BLOCKED, "Not copied until you act")
+        + gaps(all, MirrorGapKind.MIRROR_GAP_KIND_BEHIND, "Not copied yet")
+        + gaps(all, MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT, "Left out")
+        + (all.getOmitted() == 0
+            ? ""
+            : "\n" + all.getOmitted() + " more lines are not shown; name fewer topics.\n");
+  }
+
+  private static String gaps(MirrorCompleteness all, MirrorGapKind kind, String heading) {
+    String lines =
+        all.getGapsList().stream()
+            .filter(gap -> gap.getKind() == kind)
+            .map(gap -> "  " + line(gap))
+            .collect(Collectors.joining());
+    return lines.isEmpty() ? "" : "\n" + heading + ":\n" + lines;
+  }
+
+  static String incomplete(List<MirrorGap> gaps) {
+    return "the copy is not complete: " + line(gaps.get(0)).strip();
+  }
+
+  private static String line(MirrorGap gap) {
+    return line(gap.getTopic().isEmpty() ? "" : gap.getTopic() + ": ", gap.getNote());
   }
 
   private static String time(long millis) {

@@ -5,6 +5,7 @@ import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.DryRunOption;
+import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Units;
@@ -12,8 +13,11 @@ import dev.almadia.client.AlmadiaClient;
 import dev.almadia.v1.CreateMirrorRequest;
 import dev.almadia.v1.CreateMirrorResponse;
 import dev.almadia.v1.DeleteMirrorRequest;
+import dev.almadia.v1.DescribeMirrorResponse;
 import dev.almadia.v1.ListMirrorsResponse;
 import dev.almadia.v1.Mirror;
+import dev.almadia.v1.MirrorGroupState;
+import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.UpdateMirrorRequest;
 import dev.almadia.v1.UpdateMirrorResponse;
 import java.util.ArrayList;
@@ -181,18 +185,30 @@ public final class MirrorsCommand {
   static final class Alter extends MirrorCommand {
     @Mixin private Fields fields;
 
+    @Option(
+        names = "--whole",
+        description =
+            "Let a mirror from before 0.5.0 also copy all topic settings, schemas and queue groups")
+    private boolean whole;
+
     @Override
     public Integer call() {
-      if (!fields.adopt && fields.mirror().build().equals(Mirror.getDefaultInstance())) {
+      if (!fields.adopt && !whole && fields.mirror().build().equals(Mirror.getDefaultInstance())) {
         throw CliException.usage(
-            "give at least one of --from, --source, --topics, --rate and --adopt");
+            "give at least one of --from, --source, --topics, --rate, --adopt and --whole");
       }
       var request =
           UpdateMirrorRequest.newBuilder()
               .setMirror(fields.mirror().setMirror(name))
               .setAdopt(fields.adopt);
+      if (whole) {
+        request.getMirrorBuilder().setWhole(true);
+      }
       try (AlmadiaClient client = connectForSource()) {
         UpdateMirrorResponse updated = client.mirrors().update(request.build());
+        if (whole && !updated.getMirror().getWhole()) {
+          throw new CliException(ExitCode.PRECONDITION, "--whole needs brokers of 0.5.0 or later");
+        }
         output()
             .tree(
                 Json.of(updated),
@@ -239,6 +255,7 @@ public final class MirrorsCommand {
             "--delete-topics needs --yes");
       }
       try (AlmadiaClient client = connect()) {
+        DescribeMirrorResponse last = describe(client, List.of(), false);
         client
             .mirrors()
             .delete(
@@ -246,9 +263,32 @@ public final class MirrorsCommand {
                     .setMirror(name)
                     .setDeleteTopics(deleteTopics)
                     .build());
+        if (!deleteTopics) {
+          warnOfLeftBehind(last);
+        }
         console.say("deleted");
         return ExitCode.OK;
       }
+    }
+
+    private void warnOfLeftBehind(DescribeMirrorResponse last) {
+      for (MirrorTopic topic : last.getTopicsList()) {
+        topic.getNotesList().stream()
+            .filter(note -> note.getCode().equals("SOURCE_WRITTEN"))
+            .forEach(note -> warn(topic.getTopic() + ": " + note.getMessage()));
+      }
+      last.getGroupsList().stream()
+          .filter(group -> group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_WAITING)
+          .forEach(
+              group ->
+                  warn(
+                      "group '"
+                          + group.getGroup()
+                          + "' has not moved, and its offsets no longer follow"));
+    }
+
+    private void warn(String text) {
+      console.say("warning: " + Errors.oneLine(text));
     }
   }
 }

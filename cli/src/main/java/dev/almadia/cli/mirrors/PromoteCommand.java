@@ -3,6 +3,7 @@ package dev.almadia.cli.mirrors;
 
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Confirmation;
+import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Units;
@@ -103,10 +104,16 @@ final class PromoteCommand extends MirrorCommand {
                           .collect(Collectors.joining())
                       + MirrorView.notes(done, List.of()));
       if (done.isEmpty()) {
-        console.say("the mirror has no topics");
-      } else {
-        console.say(TopicWarnings.PROMOTED_RESENDS);
+        throw new CliException(
+            ExitCode.PRECONDITION,
+            "the mirror has no topics, so nothing was promoted; see: almadia mirrors describe "
+                + name);
       }
+      // Brokers before 0.5.0 send no warnings.
+      (promoted.getWarningsCount() == 0
+              ? List.of(TopicWarnings.PROMOTED_RESENDS)
+              : promoted.getWarningsList())
+          .forEach(warning -> console.say(Errors.oneLine(warning)));
       return done.stream().allMatch(MirrorView::isPromoted) ? ExitCode.OK : ExitCode.PARTLY_DONE;
     }
   }
