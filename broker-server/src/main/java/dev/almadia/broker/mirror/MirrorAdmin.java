@@ -54,7 +54,11 @@ final class MirrorAdmin {
 
   CompletableFuture<CreateMirrorResponse> create(CreateMirrorRequest request) {
     Features.check(Feature.MIRRORS, context.image()).require();
-    Mirror wanted = MirrorSpecs.merge(Mirror.getDefaultInstance(), request.getMirror()).value();
+    Mirror.Builder asked = request.getMirror().toBuilder();
+    if (!asked.hasWhole()) {
+      asked.setWhole(!Features.check(Feature.WHOLE_MIRRORS, context.image()).isRefused());
+    }
+    Mirror wanted = merge(Mirror.getDefaultInstance(), asked.build());
     if (context.image().mirrors().containsKey(wanted.getMirror())) {
       return Async.refused(MirrorErrors.exists(wanted.getMirror()));
     }
@@ -85,7 +89,7 @@ final class MirrorAdmin {
 
   CompletableFuture<UpdateMirrorResponse> update(UpdateMirrorRequest request) {
     StoredMirror old = MirrorSpecs.find(context.image(), request.getMirror().getMirror()).value();
-    Mirror mirror = MirrorSpecs.merge(old.getMirror(), request.getMirror()).value();
+    Mirror mirror = merge(old.getMirror(), request.getMirror());
     var response = UpdateMirrorResponse.newBuilder().setMirror(mirror);
     if (request.getMirror().getBootstrapServers().isEmpty()
         && request.getMirror().getSource().isEmpty()
@@ -115,6 +119,13 @@ final class MirrorAdmin {
     return context
         .propose(command().setDeleteMirror(known).build())
         .thenApply(image -> DeleteMirrorResponse.getDefaultInstance());
+  }
+
+  private Mirror merge(Mirror old, Mirror wanted) {
+    if (wanted.getWhole()) {
+      Features.check(Feature.WHOLE_MIRRORS, context.image()).require();
+    }
+    return MirrorSpecs.merge(old, wanted).value();
   }
 
   private MetadataCommand.Builder command() {

@@ -77,6 +77,11 @@ public final class MirrorSpecs {
     if (wanted.getBytesPerSecond() != 0) {
       merged.setBytesPerSecond(wanted.getBytesPerSecond());
     }
+    if (wanted.getWhole()) {
+      merged.setWhole(true);
+    } else if (wanted.hasWhole()) {
+      merged.clearWhole();
+    }
     Mirror mirror = merged.build();
     return checkName("mirror", mirror.getMirror())
         .then(ok -> checkAddress(mirror))
