@@ -19,6 +19,7 @@ import dev.almadia.broker.server.gate.AccessGate;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.StoredPassword;
+import dev.almadia.kafka.api.CarriedCalls;
 import dev.almadia.kafka.port.Charge;
 import dev.almadia.kafka.port.Refusal;
 import dev.almadia.kafka.port.Session;
@@ -260,9 +261,11 @@ final class BrokerSession implements Session {
   public <Q, R> CompletableFuture<R> invoke(ApiKeys api, MethodDescriptor<Q, R> method, Q request) {
     Credentials shown = credentials;
     Attributes.Builder attributes =
-        Attributes.newBuilder()
-            .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, address)
-            .set(AccessGate.KAFKA_API, origin(api).method());
+        Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, address);
+    // A carried call needs the same rights as on the gRPC port.
+    if (api != CarriedCalls.API) {
+      attributes.set(AccessGate.KAFKA_API, origin(api).method());
+    }
     if (shown.tls != null) {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, shown.tls);
     }

@@ -43,7 +43,7 @@ public interface MirrorSource extends AutoCloseable {
   /** What a source is. */
   enum Kind {
     KAFKA,
-    /** Almadia before 0.5.0, which shows only what Kafka's protocol has. */
+    /** Almadia below feature level 4, which shows only what Kafka's protocol has. */
     OLD_ALMADIA,
     ALMADIA
   }
@@ -60,6 +60,20 @@ public interface MirrorSource extends AutoCloseable {
     return CompletableFuture.failedFuture(
         MirrorErrors.ofSource(
             MirrorCode.SOURCE_REFUSED.note("the source is not Almadia 0.5.0 or later")));
+  }
+
+  /**
+   * Describes one unfinished gRPC transaction for each of these topics that has any. Only a source
+   * of the kind ALMADIA shows them. Without the right, it fails with SOURCE_REFUSED.
+   */
+  default CompletableFuture<Map<String, String>> openTransactions(Collection<String> topics) {
+    SourceLists lists = new SourceLists(this, Set.copyOf(topics));
+    return kind()
+        .thenCompose(
+            kind ->
+                kind == Kind.ALMADIA
+                    ? lists.openTransactions()
+                    : CompletableFuture.completedFuture(Map.of()));
   }
 
   /** Describes those of the named topics that exist; all topics for null. */

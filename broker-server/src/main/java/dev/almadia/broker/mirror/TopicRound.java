@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.mirror;
 
+import com.google.common.collect.Sets;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.SafeText;
@@ -11,6 +12,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors;
 import dev.almadia.broker.metadata.core.topics.Topics;
+import dev.almadia.broker.mirror.core.Compared;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.routing.Async;
@@ -18,6 +20,8 @@ import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.StoredMirror;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.Mirror;
+import dev.almadia.v1.MirrorGap;
+import dev.almadia.v1.MirrorGapKind;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.UpdateTopicRequest;
@@ -27,6 +31,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -43,6 +48,9 @@ final class TopicRound {
   /** What a person should know before a move. */
   final List<MirrorNote> differences = new ArrayList<>();
 
+  /** The topics whose partitions and settings this round has compared. */
+  private final Set<String> comparedTopics = new TreeSet<>();
+
   private final MirrorContext context;
   private final MirrorSource source;
   private final boolean isDry;
@@ -57,6 +65,21 @@ final class TopicRound {
 
   MetadataImage image() {
     return image;
+  }
+
+  /** The gaps of the topics that this round has compared, and of those that it has skipped. */
+  Compared compared() {
+    List<MirrorGap> gaps = new ArrayList<>();
+    problems.forEach(
+        (topic, note) ->
+            gaps.add(
+                MirrorGap.newBuilder()
+                    .setKind(MirrorGapKind.MIRROR_GAP_KIND_BLOCKED)
+                    .setTopic(topic)
+                    .setNote(note)
+                    .build()));
+    return new Compared(
+        Sets.union(comparedTopics, problems.keySet()).immutableCopy(), gaps, List.of());
   }
 
   CompletableFuture<MetadataImage> propose(MetadataCommand command) {
@@ -133,6 +156,7 @@ final class TopicRound {
   private CompletableFuture<?> copy(
       Mirror mirror, SourceTopic topic, MirrorSource.@Nullable Configs configs) {
     String name = topic.name();
+    comparedTopics.add(name);
     boolean isNew = image.topic(name) == null;
     MirrorCode code = isNew ? MirrorCode.NOT_CREATED : MirrorCode.SETTINGS_NOT_COPIED;
     if (configs == null) {

@@ -15,6 +15,7 @@ import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.kafka.api.Api;
+import dev.almadia.kafka.api.CarriedCalls;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.v1.Permission;
 import java.util.ArrayList;
@@ -99,7 +100,8 @@ public final class AdminApis {
             DescribeTopicPartitionsRequestData.class,
             new PartitionPages(cluster, metadata),
             PERMISSION_TOPIC_DESCRIBE),
-        Api.forAnyPrincipal(DescribeClusterRequestData.class, brokers::describeCluster),
+        Api.forAnyPrincipal(
+            DescribeClusterRequestData.class, CarriedCalls.before(brokers::describeCluster)),
         Api.of(
             DescribeLogDirsRequestData.class,
             brokers::describeLogDirs,

@@ -3,6 +3,7 @@ package dev.almadia.kafka.mirror;
 
 import com.google.common.collect.Lists;
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.mirror.core.SourceGroups;
 import dev.almadia.broker.mirror.core.SourcePartition;
@@ -13,6 +14,7 @@ import dev.almadia.kafka.admin.CopiedConfigs;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.Topic;
+import io.grpc.MethodDescriptor;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -40,6 +42,7 @@ public final class KafkaSource implements MirrorSource {
   private static final int CONFIGS_AT_ONCE = 500;
 
   private final SourceCalls calls;
+  private final AlmadiaCalls almadia;
   private final BrokerConfig config;
 
   public KafkaSource(Mirror mirror, BrokerConfig config) {
@@ -50,6 +53,17 @@ public final class KafkaSource implements MirrorSource {
                 mirror,
                 "almadia-" + config.brokerId() + "-mirror-" + mirror.getMirror(),
                 () -> ClientSettings.of(mirror, config.mirrorSources())));
+    almadia = new AlmadiaCalls(calls);
+  }
+
+  @Override
+  public CompletableFuture<Kind> kind() {
+    return almadia.kind();
+  }
+
+  @Override
+  public <Q, R> CompletableFuture<Decision<R>> call(MethodDescriptor<Q, R> method, Q request) {
+    return almadia.call(method, request);
   }
 
   @Override
