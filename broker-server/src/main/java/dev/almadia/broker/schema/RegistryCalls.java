@@ -25,7 +25,10 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.schema.core.Change;
 import dev.almadia.broker.schema.core.Compatibilities;
 import dev.almadia.broker.schema.core.Deletes;
+import dev.almadia.broker.schema.core.Exports;
+import dev.almadia.broker.schema.core.IdSeries;
 import dev.almadia.broker.schema.core.Imports;
+import dev.almadia.broker.schema.core.LogState;
 import dev.almadia.broker.schema.core.ParsedSchemas;
 import dev.almadia.broker.schema.core.PartRule;
 import dev.almadia.broker.schema.core.Registrations;
@@ -40,6 +43,8 @@ import dev.almadia.v1.CheckCompatibilityRequest;
 import dev.almadia.v1.CheckCompatibilityResponse;
 import dev.almadia.v1.DeleteSchemaRequest;
 import dev.almadia.v1.DeleteSchemaResponse;
+import dev.almadia.v1.ExportSchemasRequest;
+import dev.almadia.v1.ExportSchemasResponse;
 import dev.almadia.v1.GetSchemaRequest;
 import dev.almadia.v1.GetSchemaResponse;
 import dev.almadia.v1.GetSubjectConfigRequest;
@@ -59,7 +64,9 @@ import dev.almadia.v1.UpdateSubjectConfigRequest;
 import dev.almadia.v1.UpdateSubjectConfigResponse;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the registry's RPCs: it checks rights, gets a state, and runs the pure rules on it. Any
@@ -72,6 +79,9 @@ final class RegistryCalls {
   private final SubjectRights rights;
   private final SchemaWork work;
   private final long bytesMax;
+
+  /** The state of an export in pages, so that a registry which keeps changing can be read. */
+  private final AtomicReference<@Nullable LogState> exported = new AtomicReference<>();
 
   RegistryCalls(
       BrokerContext broker, SchemaLog log, ParsedSchemas cache, long bytesMax, TopicTurns turns) {
@@ -107,7 +117,7 @@ final class RegistryCalls {
             : rights.check(call, getRegisterSchemaMethod(), PERMISSION_TOPIC_WRITE, subject);
     Function<Registry, Decision<Change<RegisterSchemaResponse>>> rule =
         registry ->
-            new Registrations(registry, cache, request)
+            new Registrations(registry, cache, request, IdSeries.of(broker.image()))
                 .register(broker.wallMillis(), useOf(subject));
     return request.getValidateOnly()
         ? read(allowed, request, call, dryRun(rule))
@@ -267,6 +277,25 @@ final class RegistryCalls {
     return request.getValidateOnly()
         ? read(Decision.ok(), request, call, dryRun(rule))
         : change(request, call, rule);
+  }
+
+  CompletableFuture<ExportSchemasResponse> export(ExportSchemasRequest request, CallContext call) {
+    Exports exports = new Exports(request, subject -> rights.mayRead(call.caller(), subject));
+    return log.currentState(call.deadline())
+        .thenCompose(
+            current -> work.run(request, call, () -> Decision.accept(page(exports, current))));
+  }
+
+  private ExportSchemasResponse page(Exports exports, LogState current) {
+    LogState begun = exported.get();
+    LogState state = begun != null && exports.continues(begun) ? begun : current;
+    ExportSchemasResponse page = exports.page(state);
+    if (page.getMore()) {
+      exported.set(state);
+    } else {
+      exported.compareAndSet(state, null);
+    }
+    return page;
   }
 
   private <T> CompletableFuture<T> read(

@@ -64,6 +64,11 @@ public final class SchemaLog implements MetadataListener, AutoCloseable {
     return follower.current(deadline).thenApply(LogState::registry);
   }
 
+  /** As {@link #current}, with the place in the log. */
+  CompletableFuture<LogState> currentState(@Nullable Deadline deadline) {
+    return follower.current(deadline);
+  }
+
   /** As {@link #known}, with the place in the log. */
   public @Nullable LogState knownState() {
     return follower.known();

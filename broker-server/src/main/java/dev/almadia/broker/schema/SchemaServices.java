@@ -56,6 +56,7 @@ public final class SchemaServices implements AutoCloseable {
         .addMethod(
             SchemaServiceGrpc.getUpdateSubjectConfigMethod(), Answers.unary(calls::updateConfig))
         .addMethod(SchemaServiceGrpc.getImportSchemasMethod(), Answers.unary(calls::importSchemas))
+        .addMethod(SchemaServiceGrpc.getExportSchemasMethod(), Answers.unary(calls::export))
         .addMethod(SchemaServiceGrpc.getEncodeMethod(), Answers.unary(coding::encode))
         .addMethod(SchemaServiceGrpc.getDecodeMethod(), Answers.unary(coding::decode))
         .build();

@@ -169,7 +169,7 @@ public final class Deletes {
             + " An ordinary registration gives another id");
   }
 
-  private static String listed(Stream<? extends Comparable<?>> items) {
+  static String listed(Stream<? extends Comparable<?>> items) {
     List<String> all = items.distinct().sorted().map(Object::toString).toList();
     return all.size() <= LISTED_MAX
         ? String.join(", ", all)

@@ -28,8 +28,15 @@ public final class Registrations {
   private final @Nullable Subject subject;
   private final Map.@Nullable Entry<Integer, StoredVersion> latest;
   private final SubjectConfig config;
+  private final IdSeries series;
 
   public Registrations(Registry registry, ParsedSchemas cache, RegisterSchemaRequest request) {
+    this(registry, cache, request, IdSeries.NONE);
+  }
+
+  public Registrations(
+      Registry registry, ParsedSchemas cache, RegisterSchemaRequest request, IdSeries series) {
+    this.series = series;
     this.registry = registry;
     this.cache = cache;
     this.request = request;
@@ -203,7 +210,8 @@ public final class Registrations {
       }
       stored =
           schema.toBuilder()
-              .setId(registry.totals().maxId() + 1)
+              .setId(series.nextId(registry))
+              .setSeries(series.hash())
               .setGuid(Identities.newGuid(registry, schema))
               .build();
       rows.add(Rows.schema(stored));

@@ -18,6 +18,7 @@ import dev.almadia.v1.Record;
 import dev.almadia.v1.SubjectConfig;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -144,6 +145,19 @@ public final class Registry {
     return subjects.get(name);
   }
 
+  /** Empty if there is no such subject. */
+  NavigableMap<Integer, StoredVersion> versionsOf(String name) {
+    Subject subject = subject(name);
+    return subject == null ? Collections.emptyNavigableMap() : subject.versions();
+  }
+
+  /** Whether both registries have given this id to the same schema, which may be deleted. */
+  boolean agreesOn(int id, Registry other) {
+    StoredSchema here = row(id);
+    StoredSchema there = other.row(id);
+    return here != null && there != null && Identities.of(here).equals(Identities.of(there));
+  }
+
   /** The names of all subjects in order, also of soft-deleted ones. */
   public List<String> subjectNames() {
     return subjectNames.get();
@@ -152,6 +166,11 @@ public final class Registry {
   /** All subjects in the order of their names. */
   public Stream<Subject> subjects() {
     return subjectNames().stream().map(name -> Objects.requireNonNull(subjects.get(name)));
+  }
+
+  /** Also what stays of permanently deleted schemas. */
+  Stream<StoredSchema> schemaRows() {
+    return schemas.sorted();
   }
 
   Stream<SubjectConfig> configs() {

@@ -27,7 +27,9 @@ public final class RegistryCopy {
     /** An operator restores a cluster, so permanently deleted ids are taken. */
     RESTORE,
     /** An unsafe recovery has lost rows, so what was deleted stays deleted. */
-    RECOVERY
+    RECOVERY,
+    /** A mirror follows its source, so a deleted id returns, but never with another schema. */
+    MIRROR
   }
 
   /**
@@ -149,7 +151,8 @@ public final class RegistryCopy {
         }
         return false;
       }
-      if ((own != null && purpose == Purpose.RECOVERY) || !fits(saved)) {
+      boolean mayReturn = purpose == Purpose.RESTORE || (purpose == Purpose.MIRROR && isSame);
+      if ((own != null && !mayReturn) || !fits(saved)) {
         return false;
       }
       if (own != null && !isSame) {
@@ -201,8 +204,7 @@ public final class RegistryCopy {
     }
 
     private @Nullable StoredVersion version(String name, int number) {
-      Subject subject = registry.subject(name);
-      return subject == null ? null : subject.versions().get(number);
+      return registry.versionsOf(name).get(number);
     }
 
     private static String named(String subject, int number) {

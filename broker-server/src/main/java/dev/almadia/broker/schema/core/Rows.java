@@ -8,6 +8,9 @@ import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SubjectConfig;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +22,8 @@ final class Rows {
   static final String VERSION = "version/";
   static final String CONFIG = "config/";
   static final String MAX_ID = "max-id";
+
+  private static final int PAGE_BYTES = 2 << 20;
 
   private Rows() {}
 
@@ -33,6 +38,7 @@ final class Rows {
             .setId(schema.getId())
             .setIdentity(Identities.of(schema))
             .setGuid(schema.getGuid())
+            .setSeries(schema.getSeries())
             .build());
   }
 
@@ -48,6 +54,27 @@ final class Rows {
 
   static Record maxId(int id) {
     return row(MAX_ID, StoredMaxId.newBuilder().setMaxId(id).build());
+  }
+
+  /** The subject of a version or of settings; empty for all other rows. */
+  static String subjectOf(Record row) {
+    String key = row.getKey().toStringUtf8();
+    if (key.startsWith(VERSION)) {
+      return key.substring(key.indexOf('/', VERSION.length()) + 1);
+    }
+    return key.startsWith(CONFIG) ? key.substring(CONFIG.length()) : "";
+  }
+
+  /** Takes the next rows, as many as suit one response or one change. */
+  static List<Record> page(Iterator<Record> rows) {
+    List<Record> page = new ArrayList<>();
+    long bytes = 0;
+    while (bytes < PAGE_BYTES && rows.hasNext()) {
+      Record row = rows.next();
+      page.add(row);
+      bytes += row.getSerializedSize();
+    }
+    return page;
   }
 
   private static Record row(String key, @Nullable Message value) {
