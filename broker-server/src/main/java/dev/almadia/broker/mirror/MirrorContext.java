@@ -24,10 +24,15 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** What the parts of this package share, and their questions to all brokers. Timer thread only. */
 record MirrorContext(
-    ControlParts parts, GroupCalls groups, Sources sources, MirrorFetchers fetchers) {
+    ControlParts parts,
+    GroupCalls groups,
+    Sources sources,
+    MirrorFetchers fetchers,
+    Supplier<SchemaCopier.Target> schemas) {
   private static final long REPORT_MS = 3_000;
 
   ControlContext broker() {

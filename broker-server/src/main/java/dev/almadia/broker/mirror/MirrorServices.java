@@ -26,6 +26,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Creates the parts of this package, and serves their calls. Their loops start with the first
@@ -34,6 +35,9 @@ import java.util.function.Function;
 public final class MirrorServices implements MetadataListener, AutoCloseable {
   /** For forwarded calls without a deadline. A promotion may wait this long. */
   private static final long CALL_MS = PromotionGate.WAIT_MS_MAX + 60_000;
+
+  /** What mirrors copy into, besides topics. */
+  public record Contents(GroupCalls groups, Supplier<SchemaCopier.Target> schemas) {}
 
   private final MirrorContext context;
   private final MirrorController controller;
@@ -51,16 +55,17 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
   public MirrorServices(
       Leaders leaders,
       ControlParts parts,
-      GroupCalls groups,
+      Contents contents,
       Function<Mirror, MirrorSource> opener,
       long heldBytesMax) {
     Sources sources = new Sources(opener);
     context =
         new MirrorContext(
             parts,
-            groups,
+            contents.groups(),
             sources,
-            new MirrorFetchers(parts.context(), parts.partitions(), sources, heldBytesMax));
+            new MirrorFetchers(parts.context(), parts.partitions(), sources, heldBytesMax),
+            contents.schemas());
     controller = new MirrorController(context);
     admin = new MirrorAdmin(context, controller);
     verifier = new MirrorVerifier(leaders, parts.partitions(), sources);

@@ -37,6 +37,7 @@ import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.broker.queue.QueueServices;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.schema.SchemaLog;
+import dev.almadia.broker.schema.SchemaMirror;
 import dev.almadia.broker.schema.SchemaServices;
 import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.server.gate.AccessGate;
@@ -136,7 +137,8 @@ public final class BrokerServices implements AutoCloseable {
     open.add(schemas.forClients());
     data.checkSchemasWith(schemas.newChecks());
     mirrors =
-        new MirrorServices(leaders, parts, groups.calls(), running::openSource, inflightBytes / 4);
+        new MirrorServices(
+            leaders, parts, mirroredContents(running), running::openSource, inflightBytes / 4);
     running.metadata().addListener(mirrors);
     open.add(mirrors.forClients());
     AccessServiceImpl access = new AccessServiceImpl(parts, running.audit());
@@ -201,6 +203,11 @@ public final class BrokerServices implements AutoCloseable {
             running.segmentThread(),
             () -> running.disk().space().logBytes());
     new Scrub(running, parts, new ScrubPace(config.intervalMs(), config.bytesPerSecond())).start();
+  }
+
+  private MirrorServices.Contents mirroredContents(RunningBroker running) {
+    return new MirrorServices.Contents(
+        groups.calls(), () -> new SchemaMirror(running, schemas.log())::copy);
   }
 
   private static ControlParts controlParts(BrokerConfig config, RunningBroker running) {
