@@ -2,15 +2,14 @@
 package dev.almadia.broker.mirror;
 
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.MirrorStatus;
 import dev.almadia.broker.mirror.core.SourceTopic;
@@ -32,13 +31,10 @@ import dev.almadia.v1.UpdateMirrorRequest;
 import dev.almadia.v1.UpdateMirrorResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /** Creates, changes and deletes mirrors, on the metadata leader. Timer thread only. */
 final class MirrorAdmin {
@@ -91,9 +87,10 @@ final class MirrorAdmin {
     StoredMirror old = MirrorSpecs.find(context.image(), request.getMirror().getMirror()).value();
     Mirror mirror = merge(old.getMirror(), request.getMirror());
     var response = UpdateMirrorResponse.newBuilder().setMirror(mirror);
+    boolean takesTopics = request.getAdopt() || request.hasCopyAnew();
     if (request.getMirror().getBootstrapServers().isEmpty()
         && request.getMirror().getSource().isEmpty()
-        && !request.getAdopt()) {
+        && !takesTopics) {
       // Rate and patterns can change while the source is away.
       return context.propose(put(mirror, old.getRevision())).thenApply(image -> response.build());
     }
@@ -102,12 +99,26 @@ final class MirrorAdmin {
     return checkEverywhere(mirror, List.of())
         .thenCompose(
             checked ->
-                context.sources().once(mirror, source -> store(whole, old.getRevision(), source)))
+                context
+                    .sources()
+                    .once(
+                        mirror,
+                        source ->
+                            copyAnew(request, old.toBuilder().setMirror(mirror).build(), source)
+                                .thenCompose(ok -> store(whole, old.getRevision(), source))))
         .thenApply(
             stored ->
-                response
-                    .addAllTopics(request.getAdopt() ? stored.getTopicsList() : List.of())
-                    .build());
+                response.addAllTopics(takesTopics ? stored.getTopicsList() : List.of()).build());
+  }
+
+  private CompletableFuture<Decision.Ok> copyAnew(
+      UpdateMirrorRequest request, StoredMirror stored, MirrorSource source) {
+    if (!request.hasCopyAnew()) {
+      return CompletableFuture.completedFuture(Decision.Ok.OK);
+    }
+    MirrorSync sync = controller.syncOf(stored.getMirror().getMirror());
+    return sync.turns.run(
+        () -> new Adoption(context, stored, source).copyAnew(request.getCopyAnew()));
   }
 
   CompletableFuture<DeleteMirrorResponse> delete(DeleteMirrorRequest request) {
@@ -151,7 +162,9 @@ final class MirrorAdmin {
               Function<TopicRound, CompletableFuture<TopicRound>> steps =
                   round ->
                       (request.getAdopt()
-                              ? adopt(stored, source, round)
+                              ? new Adoption(context, stored, source)
+                                  .adopt(
+                                      round, topics -> checkEverywhere(stored.getMirror(), topics))
                               : CompletableFuture.completedFuture(image))
                           .thenCompose(adopted -> round.run(stored, topic -> true));
               if (request.getValidateOnly()) {
@@ -202,71 +215,6 @@ final class MirrorAdmin {
       }
     }
     return response.addAllDifferences(round.differences);
-  }
-
-  private CompletableFuture<MetadataImage> adopt(
-      StoredMirror stored, MirrorSource source, TopicRound round) {
-    Mirror mirror = stored.getMirror();
-    Predicate<String> isSelected =
-        MirrorSpecs.selection(mirror)
-            .and(Predicate.not(Set.copyOf(stored.getPromotedTopicsList())::contains));
-    return context
-        .await(source.describe(null))
-        .thenCompose(
-            description -> {
-              Function<TopicImage, SourceTopic> counterpart =
-                  topic -> Objects.requireNonNull(description.topics().get(topic.name()));
-              List<TopicImage> candidates =
-                  round.image().topics().values().stream()
-                      .filter(
-                          topic ->
-                              !topic.isMirrored()
-                                  && !TopicNames.isInternal(topic.name())
-                                  && description.topics().containsKey(topic.name())
-                                  && isSelected.test(topic.name()))
-                      .toList();
-              return checkEverywhere(mirror, candidates)
-                  .thenCompose(
-                      checked -> {
-                        List<TopicImage> adopted = new ArrayList<>();
-                        for (TopicImage topic : candidates) {
-                          String obstacles = obstaclesOf(topic, counterpart.apply(topic), checked);
-                          if (obstacles.isEmpty()) {
-                            adopted.add(topic);
-                          } else {
-                            round.problems.put(
-                                topic.name(),
-                                MirrorCode.NOT_ADOPTED.note(
-                                    obstacles
-                                        + ". Save what you need and delete the topic; it is then copied anew"));
-                          }
-                        }
-                        long nowMs = context.broker().wallMillis();
-                        return round.propose(
-                            MirrorSpecs.setOrigins(
-                                adopted,
-                                topic ->
-                                    MirrorSpecs.originOf(mirror, counterpart.apply(topic))
-                                        .setAdoptedMs(nowMs),
-                                nowMs));
-                      });
-            });
-  }
-
-  private static String obstaclesOf(
-      TopicImage topic, SourceTopic source, CheckSourceResponse checked) {
-    if (topic.partitions().size() > source.partitions().size()) {
-      return "it has more partitions than the source's topic";
-    }
-    List<String> obstacles = new ArrayList<>();
-    for (PartitionImage partition : topic.partitions()) {
-      String obstacle =
-          checked.getObstaclesOrDefault(partition.raftGroupId(), "it has no leader here");
-      if (!obstacle.isEmpty()) {
-        obstacles.add("partition " + partition.partition() + ": " + obstacle);
-      }
-    }
-    return MirrorStatus.listOf(obstacles, MirrorStatus.PARTITIONS_NAMED_MAX, "; ");
   }
 
   /** Fails unless all reachable brokers find the same source, and that is another cluster. */

@@ -130,11 +130,21 @@ final class MirrorDuty implements LeaderDuties.Duty {
                   .clearCaughtUpMs();
           RecordPrint last =
               end > view.logStartOffset() ? LocalBatches.printFrom(partition, view, end - 1) : null;
-          return (last == null
-                  ? state
-                  : state.setLastOffset(last.offset()).setLastDigest(last.digest()))
-              .build();
+          if (last != null) {
+            state.setLastOffset(last.offset()).setLastDigest(last.digest());
+            if (!applied.getOn()) {
+              state.setCaughtUpMs(upToDateMs(applied, view));
+            }
+          }
+          return state.build();
         });
+  }
+
+  /** An adopted log has lagged since its last write, and may have missed tombstones. Blocks. */
+  private long upToDateMs(MirrorState applied, GroupView view) {
+    return applied.getWriteOffset() == view.highWatermark() && applied.getCaughtUpMs() > 0
+        ? applied.getCaughtUpMs()
+        : partition.trims().log(view).batches().at(view.highWatermark() - 1).appendTimeMs();
   }
 
   private void begin(MirrorState state) {
@@ -275,7 +285,10 @@ final class MirrorDuty implements LeaderDuties.Duty {
 
   /** The applied state, and what only this leader knows. */
   MirrorReport report() {
-    MirrorState state = partition.mirrorState();
+    MirrorState.Builder state = partition.mirrorState().toBuilder();
+    GroupView view = partition.view();
+    state.setStartOffset(
+        Math.max(Math.abs(state.getStartOffset()), view == null ? 0 : view.logStartOffset()));
     var report =
         MirrorReport.newBuilder()
             .setGroupId(raftGroupId)

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.mirror.core.KeptCopies;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.PromotionGate;
 import dev.almadia.broker.routing.Async;
@@ -237,6 +238,7 @@ final class Promotion {
                 PromoteTopicsResponse.newBuilder()
                     .addAllTopics(topics)
                     .addAllWarnings(TopicWarnings.ofPromotion(request.getForce()))
+                    .addAllWarnings(KeptCopies.warnings(sync.mirror(), newest(promoted)))
                     .addAllTopics(request.getAll() ? sync.skipped() : List.of())
                     .build());
           } else {

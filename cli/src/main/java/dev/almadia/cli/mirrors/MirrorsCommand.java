@@ -191,11 +191,22 @@ public final class MirrorsCommand {
             "Let a mirror from before 0.5.0 also copy all topic settings, schemas and queue groups")
     private boolean whole;
 
+    @Option(
+        names = "--copy-anew",
+        paramLabel = "TOPIC",
+        description =
+            "Replace this topic's records here with the source's. Its local settings and its queues stay")
+    private String copyAnew = "";
+
+    @Option(names = "--yes", description = "Do not ask")
+    private boolean yes;
+
     @Override
     public Integer call() {
-      if (!fields.adopt && !whole && fields.mirror().build().equals(Mirror.getDefaultInstance())) {
+      boolean takesTopics = fields.adopt || !copyAnew.isEmpty();
+      if (!takesTopics && !whole && fields.mirror().build().equals(Mirror.getDefaultInstance())) {
         throw CliException.usage(
-            "give at least one of --from, --source, --topics, --rate, --adopt and --whole");
+            "give at least one of --from, --source, --topics, --rate, --adopt, --whole and --copy-anew");
       }
       var request =
           UpdateMirrorRequest.newBuilder()
@@ -204,8 +215,26 @@ public final class MirrorsCommand {
       if (whole) {
         request.getMirrorBuilder().setWhole(true);
       }
+      if (!copyAnew.isEmpty()) {
+        if (!yes) {
+          Confirmation.ask(
+              console,
+              "This deletes the topic's records here. Its groups keep only the positions that the mirror copies.",
+              copyAnew,
+              "--copy-anew needs --yes");
+        }
+        request.setCopyAnew(copyAnew);
+      }
       try (AlmadiaClient client = connectForSource()) {
         UpdateMirrorResponse updated = client.mirrors().update(request.build());
+        if (request.hasCopyAnew()
+            && updated.getTopicsList().stream()
+                .noneMatch(
+                    topic -> topic.getTopic().equals(copyAnew) && topic.getPartitionCount() > 0)) {
+          throw new CliException(
+              ExitCode.PRECONDITION,
+              "the brokers do not confirm the new copy; --copy-anew needs 0.5.0 or later");
+        }
         if (whole && !updated.getMirror().getWhole()) {
           throw new CliException(ExitCode.PRECONDITION, "--whole needs brokers of 0.5.0 or later");
         }
@@ -213,7 +242,7 @@ public final class MirrorsCommand {
             .tree(
                 Json.of(updated),
                 () ->
-                    fields.adopt
+                    takesTopics
                         ? MirrorView.plan(updated.getTopicsList(), List.of())
                         : MirrorView.mirrors(List.of(updated.getMirror())).render());
         console.say(

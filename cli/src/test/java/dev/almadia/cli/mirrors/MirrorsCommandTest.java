@@ -212,6 +212,41 @@ class MirrorsCommandTest {
     Hang.await().until(() -> source.run("doctor -o json").out().contains("has not begun"));
     source.write("forked", "k:e");
     assertThat(source.read("forked --offset 3")).containsExactly("3=d", "4=e");
+
+    source.out("topics alter forked --config tiering=on");
+    source.out("queues create forked-jobs --topic forked");
+    source.run("mirrors alter forked --copy-anew forked").refuses(ExitCode.USAGE, "--yes");
+    source.out("mirrors alter forked --copy-anew forked --yes");
+    source.catchUp("forked");
+    assertThat(source.read("forked --offset 1")).containsExactly("1=b", "2=x", "3=y", "4=z");
+    assertThat(source.out("topics describe forked -o json")).contains("TIERING_ON");
+    assertThat(source.out("queues describe forked-jobs -o json")).contains("\"forked\"");
+  }
+
+  @Test
+  void aTopicNeverFollowsItsOwnCopy() {
+    mirrorTwoRecords("ring");
+    assertThat(source.out("mirrors create ring --adopt --topics ring --from " + target.kafka))
+        .contains("NOT_ADOPTED", "circle");
+    source.run("mirrors alter ring --copy-anew ring --yes").refuses(ExitCode.USAGE, "circle");
+    source.write("ring", "k:c");
+  }
+
+  @Test
+  void skippedOffsetsDoNotCountForRetention() {
+    source.out("topics create few --partitions 1 --config retention.records=3");
+    source.write("few", "k:a", "k:b");
+    target.mirror("few", source);
+    assertThat(target.run("mirrors promote few --all --force --skip 100 --yes").succeeds().err())
+        .contains("few: retention.records");
+    target.write("few", "k:c");
+    // Without --yes, a limit that would remove records is refused.
+    target.out("topics alter few --config retention.records=2");
+    assertThat(target.read("few --offset start")).containsExactly("0=a", "1=b", "102=c");
+
+    target.write("few", "k:d");
+    Hang.await()
+        .until(() -> target.client.admin().getPartition("few", 0).getLogStartOffset() == 102);
   }
 
   /**

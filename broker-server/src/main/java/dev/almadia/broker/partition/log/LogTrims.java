@@ -7,6 +7,7 @@ import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.retention.AppendTimeBounds;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
+import dev.almadia.broker.partition.core.retention.OwnWrites;
 import dev.almadia.broker.partition.core.retention.PartitionLog;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
@@ -16,6 +17,7 @@ import dev.almadia.broker.partition.core.transaction.StagedTable;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.internal.v1.MirrorState;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
@@ -64,6 +66,8 @@ public final class LogTrims {
    * @param unrolled the first batch that is in no segment; null if there was none
    * @param neededIndex the lowest index that this or a later batch of the log names; 0 if there is
    *     none
+   * @param copyEnd the offset after the records that a mirror had left
+   * @param lastCopied the batch before that offset; null if it is trimmed
    */
   private record First(
       long startOffset,
@@ -71,7 +75,9 @@ public final class LogTrims {
       LoggedBatch batch,
       AppendTimeBounds timeBounds,
       @Nullable LoggedBatch unrolled,
-      long neededIndex) {}
+      long neededIndex,
+      long copyEnd,
+      @Nullable LoggedBatch lastCopied) {}
 
   private final LocalPartitions shared;
   private final BrokerContext broker;
@@ -326,6 +332,7 @@ public final class LogTrims {
     First first = cached;
     return first != null
             && first.startOffset() == view.logStartOffset()
+            && first.copyEnd() == copyEnd(view)
             && first.version() == segments.list().version()
             && (first.unrolled() != null || isEmpty(view))
         ? first
@@ -365,6 +372,7 @@ public final class LogTrims {
     AppendTimeBounds timeBounds =
         AppendTimeBounds.of(log, found, broker.wallMillis() + FUTURE_MS_MIN);
     LoggedBatch first = timeBounds.of(found);
+    long copyEnd = Math.min(copyEnd(view), log.endOffset());
     cached =
         new First(
             view.logStartOffset(),
@@ -372,7 +380,9 @@ public final class LogTrims {
             first,
             timeBounds,
             unrolled == null ? null : timeBounds.of(unrolled),
-            entry == null ? 0 : neededBy(entry));
+            entry == null ? 0 : neededBy(entry),
+            copyEnd,
+            copyEnd > view.logStartOffset() ? timeBounds.of(log.batches().at(copyEnd - 1)) : null);
     return first;
   }
 
@@ -421,6 +431,39 @@ public final class LogTrims {
     return Math.max(0, machine.loggedBytes() - list.startBytes(number) - known.bytes());
   }
 
+  private long copyEnd(GroupView view) {
+    return Math.min(machine.mirror().state().getWriteOffset(), view.highWatermark());
+  }
+
+  /** A mirrored log switches after its promotion, and may be newer than this broker's metadata. */
+  private OwnWrites ownWrites(GroupView view, RetentionLimits limits) {
+    MirrorState mirror = machine.mirror().state();
+    if (mirror.getOn()) {
+      return OwnWrites.NONE;
+    }
+    if (mirror.getWriteOffset() <= view.logStartOffset()) {
+      return OwnWrites.ALL;
+    }
+    First first = known(view);
+    if (first == null || first.lastCopied() == null) {
+      return OwnWrites.NONE;
+    }
+    var copy = new OwnWrites.Copy(first.batch(), first.lastCopied(), mirror.getSeenMs());
+    return OwnWrites.after(copy, end(view, limits), limits.timeMs());
+  }
+
+  /** Those of a topic's limits that apply to this log now; see {@link OwnWrites}. Any thread. */
+  public RetentionLimits effective(GroupView view, RetentionLimits limits) {
+    return ownWrites(view, limits).filled(limits, end(view, limits).nowMs());
+  }
+
+  /** The same for a hold. */
+  public RetentionHold effective(GroupView view, RetentionHold hold) {
+    return machine.mirror().state().getOn()
+        ? hold.whileMirrored()
+        : ownWrites(view, RetentionLimits.KEEP_ALL).filled(hold);
+  }
+
   /**
    * Finds the trim point of a led partition for these limits, without any object. Read pool only.
    */
@@ -436,9 +479,10 @@ public final class LogTrims {
   }
 
   /** Finds exactly what is beyond these limits. It may throw NotLoaded. Read pool only. */
-  public TrimPoint preview(GroupView view, RetentionLimits limits) {
-    TrimPoint whole = beyond(view, limits, RetentionHold.NONE);
+  public TrimPoint preview(GroupView view, RetentionLimits wanted) {
     AppendTimeBounds timeBounds = timeBounds(view);
+    RetentionLimits limits = effective(view, wanted);
+    TrimPoint whole = beyond(view, limits, RetentionHold.NONE);
     RetentionLimits.LogEnd end = end(view, limits);
     return segments.withList(
         list -> {

@@ -37,8 +37,10 @@ public final class GroupHolds {
    *
    * @param askedNanos when it was asked for last
    * @param offsets committed offsets by topic id and partition
+   * @param originRevision the latest adoption or promotion before it was asked for
    */
-  private record Progress(long askedNanos, Map<PartitionId, Long> offsets, boolean isAnswered) {}
+  private record Progress(
+      long askedNanos, Map<PartitionId, Long> offsets, boolean isAnswered, long originRevision) {}
 
   private record PartitionId(long topicId, int partition) {}
 
@@ -79,7 +81,7 @@ public final class GroupHolds {
     PartitionId id =
         new PartitionId(partition.topic().topicId(), partition.partition().partition());
     long bytes = config.getRetentionGroupMaxBytes();
-    Progress progress = progress(group);
+    Progress progress = progress(group, partition.topic().origin().getRevision());
     OptionalLong unfinished = queues.apply(group, partition);
     long committed =
         progress.offsets().getOrDefault(id, progress.isAnswered() ? unfinished.orElse(0) : 0);
@@ -87,22 +89,23 @@ public final class GroupHolds {
         Math.min(committed, unfinished.orElse(committed)), bytes < 0 ? Long.MAX_VALUE : bytes);
   }
 
-  private Progress progress(String group) {
+  /** A mirror may have moved the group back, so an answer from before a promotion is dropped. */
+  private Progress progress(String group, long originRevision) {
     long now = nanoTime.getAsLong();
     Progress progress = known.get(group);
-    if (progress != null && now - progress.askedNanos() < REFRESH_NANOS) {
+    if (progress == null || progress.originRevision() < originRevision) {
+      progress = new Progress(now, Map.of(), false, originRevision);
+    } else if (now - progress.askedNanos() < REFRESH_NANOS) {
       return progress;
     }
-    Progress asked =
-        new Progress(
-            now,
-            progress == null ? Map.of() : progress.offsets(),
-            progress != null && progress.isAnswered());
+    long revision = progress.originRevision();
+    Progress asked = new Progress(now, progress.offsets(), progress.isAnswered(), revision);
     known.put(group, asked);
     Async.detach(
         groups
             .apply(group)
-            .thenAccept(answer -> known.put(group, new Progress(now, offsetsOf(answer), true))));
+            .thenAccept(
+                answer -> known.put(group, new Progress(now, offsetsOf(answer), true, revision))));
     return asked;
   }
 

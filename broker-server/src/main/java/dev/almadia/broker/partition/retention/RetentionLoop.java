@@ -198,19 +198,15 @@ public final class RetentionLoop implements AutoCloseable {
       if (first == null) {
         return true;
       }
-      RetentionLimits limits = limitsOf(partition);
+      RetentionLimits limits = limitsOf(view, partition);
       RetentionLimits.LogEnd end = log.end(view, limits);
       return (isCoolingDown ? limits.withSlack() : limits).isOutside(first, end)
-          && !holds.of(partition).keeps(first, end)
+          && !log.effective(view, holds.of(partition)).keeps(first, end)
           && view.logStartOffset() < partitions.get(raftGroupId).stableEnd(view);
     }
 
-    /**
-     * A mirrored log switches after its promotion, and may be newer than this broker's metadata.
-     */
-    private RetentionLimits limitsOf(PartitionOfTopic partition) {
-      boolean isMirrored = partitions.get(raftGroupId).mirrorState().getOn();
-      return isMirrored ? RetentionLimits.KEEP_ALL : RetentionLimits.of(partition.topic().config());
+    private RetentionLimits limitsOf(GroupView view, PartitionOfTopic partition) {
+      return logOf(raftGroupId).effective(view, RetentionLimits.of(partition.topic().config()));
     }
 
     private void trimQuietly(GroupView view, PartitionOfTopic partition) {
@@ -235,8 +231,8 @@ public final class RetentionLoop implements AutoCloseable {
       if (first != null && !isDue(view, partition)) {
         return; // It was due only because its first batch was unknown.
       }
-      RetentionLimits limits = limitsOf(partition);
-      TrimPoint trim = log.beyond(view, limits, holds.of(partition));
+      RetentionLimits limits = limitsOf(view, partition);
+      TrimPoint trim = log.beyond(view, limits, log.effective(view, holds.of(partition)));
       if (trim.isNothing()) {
         return;
       }

@@ -247,7 +247,9 @@ final class LedPartition {
         view.highWatermark(),
         partition.loggedBytes(),
         queueBytes,
-        TopicCompaction.isOn(placed.topic().config()) ? jobs.holds.of(placed) : RetentionHold.NONE,
+        TopicCompaction.isOn(placed.topic().config())
+            ? partition.trims().effective(view, jobs.holds.of(placed))
+            : RetentionHold.NONE,
         partition.needsRoll(),
         partition::needsCut,
         () -> runner.firstUnrolled(view));

@@ -123,8 +123,25 @@ public final class FetchPlan {
       return held;
     }
     session = records.session();
+    followStart(range.start(), config);
     state.setDiverged(false);
     return copy(records, askedMs, config);
+  }
+
+  /**
+   * An adopted log may have records from before the source's start, which the source never had.
+   * They stay until the source removes a later record. A negative start remembers what to wait for.
+   */
+  private void followStart(long start, TopicConfig config) {
+    boolean isJustAdopted =
+        config.getMirroredFrom().getAdoptedMs() > 0
+            && state.getDiverged()
+            && state.getStartOffset() == 0;
+    if (isJustAdopted) {
+      state.setStartOffset(-start);
+    } else if (start > Math.abs(state.getStartOffset())) {
+      state.setStartOffset(start);
+    }
   }
 
   /** Returns null if the source continues this log. */
@@ -167,7 +184,6 @@ public final class FetchPlan {
     if (fromOffset > 0 || state.getCaughtUpMs() > 0) {
       state.setMissedOffsets(state.getMissedOffsets() + Math.max(0, range.start() - fromOffset));
     }
-    state.setStartOffset(Math.max(state.getStartOffset(), range.start()));
     long behindSinceMs =
         state.getCaughtUpMs() > 0
             ? state.getCaughtUpMs()

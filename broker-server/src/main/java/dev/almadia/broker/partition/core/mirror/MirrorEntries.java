@@ -40,6 +40,9 @@ final class MirrorEntries {
   /** The first offset that is neither taken nor known to be a gap. */
   private long nextOffset;
 
+  /** The offsets before the run that a promotion of the source has left unused. */
+  private long skippedOffsets;
+
   private @Nullable String problem;
 
   /** A checked batch. */
@@ -147,6 +150,9 @@ final class MirrorEntries {
     if (!run.isEmpty() && (!part.mayFollow(run.get(0)) || runBytes + bytes > JOINED_BYTES_MAX)) {
       endRun();
     }
+    if (run.isEmpty() && MirrorEntry.isFillerAfter(state, batch)) {
+      skippedOffsets = batch.baseOffset() - state.getCopiedOffset();
+    }
     run.add(part);
     runBytes += bytes;
     takenBytes += bytes;
@@ -185,9 +191,10 @@ final class MirrorEntries {
   }
 
   private void advance(long endOffset, int records) {
-    if (mayHaveMissedTombstones && endOffset - state.getCopiedOffset() > records) {
+    if (mayHaveMissedTombstones && endOffset - state.getCopiedOffset() > records + skippedOffsets) {
       state.setMayLackTombstones(true);
     }
+    skippedOffsets = 0;
     state.setCopiedOffset(endOffset);
   }
 

@@ -6,10 +6,12 @@ import dev.almadia.broker.partition.core.record.OffsetDeltas;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.TransactionFields;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.codec.CodecException;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaBatchWriter;
 import dev.almadia.internal.v1.MirrorStamp;
 import dev.almadia.internal.v1.MirrorState;
+import dev.almadia.internal.v1.MirrorStateOrBuilder;
 import dev.almadia.internal.v1.StagedStamp;
 import dev.almadia.v1.MirrorOrigin;
 import java.util.List;
@@ -44,12 +46,24 @@ public record MirrorEntry(
     if (endOffset == fromOffset) {
       return new MirrorEntry(stamp, null, fromOffset, OffsetDeltas.DENSE);
     }
+    KafkaBatch filler = filler(endOffset - 1, state);
+    return new MirrorEntry(
+        stamp, KafkaBatches.join(List.of(filler), false), endOffset - 1, OffsetDeltas.DENSE);
+  }
+
+  private static KafkaBatch filler(long offset, MirrorStateOrBuilder state) {
     // The coordinator's epoch stands for the last record, so an equal filler proves as much.
     int history = Long.hashCode(state.getLastDigest() + state.getLastOffset()) >>> 1;
     KafkaBatch filler = KafkaBatchWriter.marker(-1, -1, true, history, FILLER_TIME_MS);
-    filler.place(endOffset - 1, 0, FILLER_TIME_MS);
-    return new MirrorEntry(
-        stamp, KafkaBatches.join(List.of(filler), false), endOffset - 1, OffsetDeltas.DENSE);
+    filler.place(offset, 0, FILLER_TIME_MS);
+    return filler;
+  }
+
+  /** Whether a source's batch proves that it never had a record between the state's last and it. */
+  static boolean isFillerAfter(MirrorStateOrBuilder state, KafkaBatch batch) throws CodecException {
+    return batch.isControl()
+        && Objects.equals(
+            RecordPrint.first(batch, 0), RecordPrint.first(filler(batch.baseOffset(), state), 0));
   }
 
   /**
@@ -66,6 +80,7 @@ public record MirrorEntry(
       state
           .setLastOffset(before.getLastOffset())
           .setLastDigest(before.getLastDigest())
+          .setCaughtUpMs(before.getCaughtUpMs())
           .setDiverged(origin.getAdoptedMs() > 0);
     }
     return until(before.getCopiedOffset(), before.getCopiedOffset(), state.build());

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.internal.v1.MirrorState;
 import dev.almadia.v1.Compaction;
 import dev.almadia.v1.MirrorNote;
@@ -191,6 +192,42 @@ class FetchPlanTest {
             MirrorCode.BAD_BATCH.note(
                 "the batch at offset 4 cannot be copied: it is larger than 10 MiB"));
     assertThat(logged.getCopiedOffset()).isEqualTo(4);
+  }
+
+  private void adopt() {
+    MirrorOrigin origin = ORIGIN.toBuilder().setAdoptedMs(1).build();
+    config = config.toBuilder().setMirroredFrom(origin).build();
+    logged = MirrorEntry.switchOn(logged, origin).stamp().getState();
+    failOver();
+  }
+
+  @Test
+  void anAdoptedLogKeepsItsEarlierRecordsUntilTheSourceRemovesOne() {
+    adopt();
+    take(records("first", 2, 4, batch("a", 2, 3)));
+    failOver();
+    take(records("second", 2, 5, batch("a", 3, 4)));
+    assertThat(logged.getCopiedOffset()).isEqualTo(5);
+    assertThat(logged.getStartOffset()).isNotPositive();
+
+    failOver();
+    take(records("third", 3, 5, batch("a", 4)));
+    assertThat(logged.getStartOffset()).isEqualTo(3);
+  }
+
+  @Test
+  void aLateAdoptionMayMissTombstonesButNotInSkippedOffsets() {
+    config = COMPACTED;
+    KafkaBatch filler =
+        KafkaBatches.split(MirrorEntry.until(3, 20, logged).batch().records()).get(0);
+    nowMs += 60_000;
+    adopt();
+    take(records("first", 0, 23, batch("a", 2), filler, batch("a", 20)));
+    assertThat(logged.getCopiedOffset()).isEqualTo(21);
+    assertThat(logged.getMayLackTombstones()).isFalse();
+
+    take(records("first", 0, 23, batch("a", 22)));
+    assertThat(logged.getMayLackTombstones()).isTrue();
   }
 
   @Test

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.mirror.core;
+
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.internal.v1.CheckSourceResponse;
+import dev.almadia.internal.v1.StoredMirror;
+import dev.almadia.v1.GetTopicResponse;
+import dev.almadia.v1.Mirror;
+import dev.almadia.v1.TopicConfig;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Decides whether a mirror may take over a topic that exists here. An empty text is no obstacle.
+ */
+public final class Adoptions {
+  private Adoptions() {}
+
+  /**
+   * A topic of the source.
+   *
+   * @param shown has no topic if the source shows only what Kafka's protocol has
+   */
+  public record Counterpart(SourceTopic topic, Decision<GetTopicResponse> shown) {
+    /** In a circle of any length, the last topic to join finds its source mirrored. */
+    String circle() {
+      if (shown.isRefused()) {
+        return "the source does not say whether it mirrors this topic: " + shown.error().message();
+      }
+      TopicConfig config = shown.value().getTopic().getConfig();
+      return TopicImage.isMirrored(config)
+          ? "the source mirrors this topic itself, and a circle of mirrors takes no writes. Leave"
+              + " it out, promote it on the source first, or follow the cluster that takes its writes"
+          : "";
+    }
+  }
+
+  /** Why a topic cannot follow with the records that it has, and what to do. */
+  public static String obstacle(
+      Mirror mirror, TopicImage topic, Counterpart there, CheckSourceResponse checked) {
+    if (!there.circle().isEmpty()) {
+      return there.circle();
+    }
+    String difference = difference(topic, there, checked);
+    return difference.isEmpty()
+        ? ""
+        : difference
+            + ". Save what you need, and run 'almadia mirrors alter "
+            + mirror.getMirror()
+            + " --copy-anew "
+            + topic.name()
+            + "'";
+  }
+
+  private static String difference(
+      TopicImage topic, Counterpart there, CheckSourceResponse checked) {
+    if (topic.partitions().size() > there.topic().partitions().size()) {
+      return "it has more partitions than the source's topic";
+    }
+    List<String> obstacles = new ArrayList<>();
+    GetTopicResponse shown = there.shown().value();
+    if (shown.hasTopic()
+        && TopicCompaction.isOn(topic.config())
+        && !TopicCompaction.isOn(shown.getTopic().getConfig())) {
+      obstacles.add("compaction is on only here, so it may lack records that the source keeps");
+    }
+    for (PartitionImage partition : topic.partitions()) {
+      String obstacle =
+          checked.getObstaclesOrDefault(partition.raftGroupId(), "it has no leader here");
+      if (!obstacle.isEmpty()) {
+        obstacles.add("partition " + partition.partition() + ": " + obstacle);
+      }
+    }
+    return MirrorStatus.listOf(obstacles, MirrorStatus.PARTITIONS_NAMED_MAX, "; ");
+  }
+
+  /** Finds a topic whose records a person may replace with the source's. */
+  public static Decision<TopicImage> replaceable(
+      MetadataImage image, StoredMirror stored, Counterpart there) {
+    String name = there.topic().name();
+    TopicImage topic = image.topic(name);
+    if (topic == null || TopicNames.isInternal(name)) {
+      return notReplaced(name, "this cluster has no such topic");
+    }
+    if (topic.isMirrored()) {
+      return MirrorSpecs.topicOf(image, stored.getMirror(), name);
+    }
+    if (stored.getPromotedTopicsList().contains(name)) {
+      return notReplaced(name, "this mirror has promoted it");
+    }
+    if (!MirrorSpecs.selection(stored.getMirror()).test(name)) {
+      return notReplaced(name, "the mirror's patterns do not select it");
+    }
+    return there.circle().isEmpty() ? Decision.accept(topic) : notReplaced(name, there.circle());
+  }
+
+  public static <T> Decision<T> notReplaced(String topic, String why) {
+    return Decision.refuse(Errors.invalid("copy_anew", topic, "cannot be copied anew: " + why));
+  }
+}
