@@ -19,6 +19,7 @@ from kafka_kcat import kcat, kcat_scram
 from kafka_libraries import libraries
 from kafka_librdkafka import librdkafka, librdkafka_consumer
 from kafka_mirror import mirror_maker
+from kafka_move import applications_move, standby_access
 from kafka_share import share_groups, share_kills
 from kafka_spark import spark
 from kafka_streams import streams, streams_eos, streams_smoke
@@ -68,6 +69,8 @@ PARTS = {
     "mirror-secure": Part(secure_source),
     "mirror-unclean": Part(unclean_election),
     "mirror-standby": Part(standby),
+    "mirror-applications": Part(applications_move),
+    "mirror-access": Part(standby_access),
     "mirror-maker": Part(mirror_maker),
     "librdkafka": Part(librdkafka),
     "librdkafka-consumer": Part(librdkafka_consumer),

@@ -45,6 +45,7 @@ import picocli.CommandLine.Option;
       DescribeCommand.class,
       VerifyCommand.class,
       PromoteCommand.class,
+      CopyAccessCommand.class,
       CopyBackCommand.class,
       MirrorsCommand.Alter.class,
       MirrorsCommand.Delete.class

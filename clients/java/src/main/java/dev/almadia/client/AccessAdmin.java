@@ -5,6 +5,8 @@ import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.Acl;
 import dev.almadia.v1.ApiKey;
 import dev.almadia.v1.Binding;
+import dev.almadia.v1.ChangeAclsRequest;
+import dev.almadia.v1.ChangeAclsResponse;
 import dev.almadia.v1.CreateApiKeyRequest;
 import dev.almadia.v1.CreateApiKeyResponse;
 import dev.almadia.v1.DeleteApiKeyRequest;
@@ -171,6 +173,13 @@ public final class AccessAdmin {
       }
       throw e;
     }
+  }
+
+  /** Adds and removes Kafka's ACLs, all or none. */
+  public ChangeAclsResponse changeAcls(List<Acl> added, List<Acl> removed) {
+    return write(
+        AccessServiceGrpc.getChangeAclsMethod(),
+        ChangeAclsRequest.newBuilder().addAllAdded(added).addAllRemoved(removed).build());
   }
 
   /** Lists the API keys, without their secrets. */

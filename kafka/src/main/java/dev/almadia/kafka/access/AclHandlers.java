@@ -101,16 +101,7 @@ record AclHandlers(ClusterView cluster) {
     ChangeAclsRequest.Builder change = ChangeAclsRequest.newBuilder();
     List<ApiError> errors = new ArrayList<>();
     for (var creation : request.creations()) {
-      Acl acl =
-          Acl.newBuilder()
-              .setPrincipal(creation.principal())
-              .setResourceType(ResourceType.fromCode(creation.resourceType()).name())
-              .setResourceName(creation.resourceName())
-              .setPrefixed(creation.resourcePatternType() == PatternType.PREFIXED.code())
-              .setOperation(AclOperation.fromCode(creation.operation()).name())
-              .setHost(creation.host())
-              .setDeny(creation.permissionType() == AclPermissionType.DENY.code())
-              .build();
+      Acl acl = KafkaForms.aclOf(creation);
       Decision<?> valid = KafkaAccessPlanner.checkAcl(cluster.image(), acl);
       if ((!acl.getDeny() && creation.permissionType() != AclPermissionType.ALLOW.code())
           || creation.host().isEmpty()

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.access;
 
+import static dev.almadia.kafka.access.KafkaForms.IN;
+import static dev.almadia.kafka.access.KafkaForms.OUT;
+import static dev.almadia.kafka.access.KafkaForms.principalOf;
+
 import com.google.common.math.DoubleMath;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.access.Acls;
@@ -26,7 +30,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Answers DescribeClientQuotas and AlterClientQuotas: the byte rates of a user, or of the default
@@ -34,8 +37,6 @@ import org.jspecify.annotations.Nullable;
  */
 record QuotaHandlers(ClusterView cluster) {
   private static final String USER = "user";
-  private static final String IN = "producer_byte_rate";
-  private static final String OUT = "consumer_byte_rate";
 
   CompletableFuture<DescribeClientQuotasResponseData> describe(
       RequestContext context, DescribeClientQuotasRequestData request) {
@@ -111,10 +112,6 @@ record QuotaHandlers(ClusterView cluster) {
     }
   }
 
-  private static String principalOf(@Nullable String user) {
-    return user == null ? Principals.DEFAULT : Acls.principalOf(Acls.USER + user);
-  }
-
   CompletableFuture<AlterClientQuotasResponseData> alter(
       RequestContext context, AlterClientQuotasRequestData request) {
     return AdminRequests.eachPart(
@@ -157,11 +154,7 @@ record QuotaHandlers(ClusterView cluster) {
                 + OUT
                 + ", in whole bytes per second; see 'almadia quotas set' for others.");
       }
-      long rate = change.remove() ? 0 : (long) change.value();
-      quota =
-          change.key().equals(IN)
-              ? quota.setInBytesPerSecond(rate)
-              : quota.setOutBytesPerSecond(rate);
+      KafkaForms.setRate(quota, change.key(), change.remove() ? 0 : (long) change.value());
     }
     if (validateOnly) {
       return CompletableFuture.completedFuture(quota);

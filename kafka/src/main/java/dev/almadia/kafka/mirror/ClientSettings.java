@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * secret.
  */
 public final class ClientSettings {
-  static final String SERVERS = "bootstrap.servers";
+  public static final String SERVERS = "bootstrap.servers";
 
   private static final int FILE_BYTES_MAX = 1 << 20;
 
@@ -80,7 +80,8 @@ public final class ClientSettings {
     return settings;
   }
 
-  private static String decode(byte[] bytes) {
+  /** The text of a file in one of the encodings that {@link #read} takes. */
+  public static String decode(byte[] bytes) {
     String latin = new String(bytes, StandardCharsets.ISO_8859_1);
     if (latin.startsWith("\u00ff\u00fe") || latin.startsWith("\u00fe\u00ff")) {
       return new String(bytes, StandardCharsets.UTF_16);
