@@ -197,7 +197,10 @@ class FetchPlanTest {
   private void adopt() {
     MirrorOrigin origin = ORIGIN.toBuilder().setAdoptedMs(1).build();
     config = config.toBuilder().setMirroredFrom(origin).build();
-    logged = MirrorEntry.switchOn(logged, origin).stamp().getState();
+    logged =
+        MirrorEntry.switchOn(logged.toBuilder().setCaughtUpMs(1).build(), origin)
+            .stamp()
+            .getState();
     failOver();
   }
 
