@@ -27,7 +27,8 @@ from kafka_tools_tests import tools_tests
 from kafka_transactions import many, resume
 from kafka_twin import twin
 from kafka_versions import demand_true_versions
-from mirrors import flink_moves, from_almadia, from_kafka, secure_source, standby, unclean_election
+from mirrors import flink_moves, from_almadia, from_kafka, secure_source, unclean_election
+from standby import standby
 
 
 class Part(NamedTuple):

@@ -53,9 +53,9 @@ class Section:
 
 
 @contextlib.contextmanager
-def second_cluster(cluster: KafkaCluster) -> Iterator[KafkaCluster]:
+def second_cluster(cluster: KafkaCluster, brokers: int = 1) -> Iterator[KafkaCluster]:
     cluster.launch()
-    second = KafkaCluster(cluster.directory / "second", 1)
+    second = KafkaCluster(cluster.directory / "second", brokers)
     try:
         second.launch()
         yield second
@@ -92,9 +92,9 @@ def flink_moves(cluster: KafkaCluster, _: argparse.Namespace) -> str:
     kafka.tool("org.apache.kafka.tools.DeleteRecordsCommand", "--bootstrap-server", kafka.address, "--offset-json-file", "trim.json")
     write(kafka.address, "job-in", range(1000))
     job = cluster.spawn("on-kafka", java(class_path, "FlinkCopy", kafka.address, "job", "INCREMENTING", state))
-    page = Section(cluster, "kafka.md", OLD=kafka.address, ALMADIA_SERVER=cluster.servers())
-    demand("kafka-auto-create-partitions" in page.run("1. Check"), "the dry run does not name the source's topic creation")
-    page.run("2. Copy")
+    plan = cluster.cli("mirrors", "create", "old", "--from", kafka.address, "--dry-run")
+    demand("kafka-auto-create-partitions" in plan.stdout + plan.stderr, "the dry run does not name the source's topic creation")
+    cluster.cli("mirrors", "create", "old", "--from", kafka.address)
     wait_for(lambda: len(read_topic(kafka.address, "job-out", "%o")) == 1000, "the job copies on Kafka", job)
 
     def checkpoint() -> tuple[int, object]:
@@ -104,11 +104,12 @@ def flink_moves(cluster: KafkaCluster, _: argparse.Namespace) -> str:
     wait_for(lambda: checkpoint()[0] > committed + 1, "the job has a checkpoint without a pending transaction", job)
     job.kill()
     write(kafka.address, "job-in", range(1000, 2000))
-    page.run("4. Move the producers")
+    cluster.cli("mirrors", "promote", "old", "--all")
     write(cluster.bootstrap(), "job-in", range(2000, 3000))
     job = cluster.spawn("on-almadia", java(class_path, "FlinkCopy", cluster.bootstrap(), "job", "INCREMENTING", state, checkpoint()[1]))
     wait_for(lambda: len(read_topic(cluster.bootstrap(), "job-out", "%o")) >= 3000, "the job goes on here", job)
-    page.run("5. Finish")
+    cluster.cli("mirrors", "verify", "old")
+    cluster.cli("mirrors", "delete", "old")
     demand_same(read_topic(cluster.bootstrap(), "job-out", "%s"), map(str, range(3000)), "the job's output")
     return "a job resumed from its checkpoint on Kafka, and copied each of 3000 records once"
 
@@ -181,35 +182,3 @@ def unclean_election(cluster: KafkaCluster, _: argparse.Namespace) -> str:
     write(cluster.bootstrap(), "orders", range(300, 301))
     demand_same(read_topic(cluster.bootstrap(), "orders", "%o %s"), [f"{n} {n}" for n in [*range(200), 300]], "the promoted copy")
     return "the mirror stopped and kept its 200 records, also after the source had grown past them"
-
-
-def standby(cluster: KafkaCluster, _: argparse.Namespace) -> str:
-    with second_cluster(cluster) as first:
-        page = Section(cluster, "standby.md", A=first.servers(), B=cluster.servers(), A_KAFKA=first.bootstrap(),
-                       B_KAFKA=cluster.bootstrap())
-        for topic in "whole", "cut", "idle":
-            first.create_topic(topic, 1)
-            write(first.bootstrap(), topic, range(100))
-        page.run("Set up")
-        cluster.kill(*cluster.ids)
-        write(first.bootstrap(), "cut", range(100, 130))
-        first.kill(1)
-        cluster.launch()
-        page.run("Fail over")
-        for topic in "whole", "cut":
-            write(cluster.bootstrap(), topic, range(1_000_100, 1_000_200))
-        first.launch()
-        adopted = page.run("Fail back")
-        demand(re.search(r"whole +following", adopted) and re.search(r"cut: NOT_ADOPTED.* 100:130", adopted), adopted)
-        first.cli("topics", "delete", "cut", "--yes")
-        page.run("Fail back", 1)
-        demand("skipped" not in page.run("Fail back", 2), "the standby has not adopted its topics")
-        for topic in "whole", "cut":
-            write(first.bootstrap(), topic, range(1_000_200, 1_000_300))
-        demand(re.findall(r'"value":"(\w+)"', page.run("Drill")) == ["before", "after"], "the drill does not print both records")
-        catch_up(cluster, "site-a")
-        expected = [f"{n} {n}" for n in [*range(100), *range(1_000_100, 1_000_300)]]
-        for side in first, cluster:
-            for topic in "whole", "cut":
-                demand_same(read_topic(side.bootstrap(), topic, "%o %s"), expected, f"{topic} at {side.bootstrap()}")
-    return "a failover, the way back and a drill, with the page's commands"
