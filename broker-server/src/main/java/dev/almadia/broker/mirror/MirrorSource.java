@@ -6,6 +6,7 @@ import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.mirror.core.SourceGroups;
 import dev.almadia.broker.mirror.core.SourcePartition;
+import dev.almadia.broker.mirror.core.SourceQueues;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.partition.core.mirror.Fetched;
 import dev.almadia.broker.partition.core.mirror.SourceRange;
@@ -99,6 +100,16 @@ public interface MirrorSource extends AutoCloseable {
 
   /** The offsets of all groups in these topics. */
   CompletableFuture<SourceGroups> groups(Set<String> topics);
+
+  /** The names of the share groups that the source lists. */
+  default CompletableFuture<List<String>> shareGroups() {
+    return CompletableFuture.completedFuture(List.of());
+  }
+
+  /** One share group, listed or not. A refusal that will last has the code QUEUES_NOT_COPIED. */
+  default CompletableFuture<SourceQueues> shareGroup(String name) {
+    return CompletableFuture.completedFuture(SourceQueues.ABSENT);
+  }
 
   /** What the source has that will not follow, or that differs from this broker's settings. */
   CompletableFuture<List<MirrorNote>> differences();

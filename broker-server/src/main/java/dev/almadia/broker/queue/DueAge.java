@@ -30,13 +30,16 @@ final class DueAge {
   /** Blocks, so it runs in {@link Partition#read}. */
   long ageMs(QueueLane lane, GroupView view) {
     QueueFacts facts = lane.facts(view);
-    boolean isScheduled = facts != null && facts.config().getScheduled();
+    if (facts == null || facts.queue().isStandby()) {
+      return 0; // A standby's jobs are due on its source.
+    }
+    boolean isScheduled = facts.config().getScheduled();
     List<Long> offsets =
         lane.peek(
                 (queue, now) ->
                     new JobListing(queue, now).firstDue(isScheduled ? SCHEDULED_MAX : 1))
             .orElse(List.of());
-    if (facts == null || offsets.isEmpty() || offsets.get(0) < view.logStartOffset()) {
+    if (offsets.isEmpty() || offsets.get(0) < view.logStartOffset()) {
       return 0;
     }
     long sinceMs = facts.wallMs();

@@ -89,7 +89,7 @@ final class LaneActivity {
         .figures(facts.monotonicMs(), counts(facts))
         .addAllWorkers(workers)
         .setWorkerCount(workers.size())
-        .setReady(new JobListing(queue, facts).ready())
+        .setReady(facts.queue().isStandby() ? 0 : new JobListing(queue, facts).ready())
         .build();
   }
 

@@ -2,6 +2,7 @@
 package dev.almadia.broker.queue;
 
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -55,8 +56,10 @@ final class LocalLanes {
 
   private final QueueLanes lanes;
   private final BrokerContext broker;
+  private final QueueAdmin admin;
 
-  LocalLanes(QueueLanes lanes) {
+  LocalLanes(QueueLanes lanes, QueueAdmin admin) {
+    this.admin = admin;
     this.lanes = lanes;
     this.broker = lanes.broker;
   }
@@ -70,7 +73,7 @@ final class LocalLanes {
       QueueLane lane, CallLaneRequest request) {
     CallLaneResponse.Builder answer = CallLaneResponse.newBuilder();
     return switch (request.getCallCase()) {
-      case RECEIVE -> receive(lane, request.getReceive()).thenApply(answer::setReceived);
+      case RECEIVE -> claimAndReceive(lane, request.getReceive()).thenApply(answer::setReceived);
       case ANNOUNCE -> {
         lane.activity.heard(request.getAnnounce().getNamesList());
         yield CompletableFuture.completedFuture(answer);
@@ -82,12 +85,49 @@ final class LocalLanes {
       case SETTLE ->
           settle(lane, request.getSettle(), request.getAllOrNone()).thenApply(answer::setSettled);
       case REDRIVE ->
-          redrive(lane, request.getRedrive().getOffsetsList()).thenApply(answer::setRedriven);
+          claim(lane)
+              .thenCompose(ok -> redrive(lane, request.getRedrive().getOffsetsList()))
+              .thenApply(answer::setRedriven);
       case WATCH_MS ->
           lane.watch(request.getWatchMs(), request.getKnowsLast()).thenApply(ok -> answer);
       case CALL_NOT_SET ->
           Async.refused(Errors.invalid("call", "", "is not known to this version"));
     };
+  }
+
+  private Optional<QueueImage> unclaimed(QueueLane lane) {
+    MetadataImage image = broker.image();
+    return Optional.ofNullable(QueueImage.find(image, lane.group, lane.partition.raftGroupId()))
+        .filter(queue -> queue.isUnclaimed(image));
+  }
+
+  /**
+   * A claim and a mirror's copy both replace one revision of the group, so no copy comes after a
+   * lease. If the claim fails or has not arrived here, the caller retries as after a failover.
+   */
+  private CompletableFuture<Decision.Ok> claim(QueueLane lane) {
+    CompletableFuture<Decision.Ok> ok = CompletableFuture.completedFuture(Decision.Ok.OK);
+    return unclaimed(lane)
+        .map(
+            queue ->
+                Async.decided(admin.claim(queue))
+                    .thenCompose(
+                        ended -> unclaimed(lane).isEmpty() ? ok : Async.refused(lane.noLeader())))
+        .orElse(ok);
+  }
+
+  /** A worker that finds no work leaves the queue to its mirror. */
+  private CompletableFuture<ReceiveResponse> claimAndReceive(
+      QueueLane lane, ReceiveRequest request) {
+    if (unclaimed(lane).isEmpty()) {
+      return receive(lane, request);
+    }
+    return lane.inStep(StepDraft::report)
+        .thenCompose(
+            current ->
+                lane.peek(QueueLeader::available).orElse(0) > 0
+                    ? claim(lane).thenCompose(ok -> receive(lane, request))
+                    : CompletableFuture.completedFuture(ReceiveResponse.getDefaultInstance()));
   }
 
   private static CompletableFuture<ReceiveResponse> receive(

@@ -23,8 +23,11 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.AccessRefusals;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.ClaimQueueRequest;
+import dev.almadia.internal.v1.ClaimQueueResponse;
 import dev.almadia.internal.v1.FoundPlace;
 import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.QueueLaneServiceGrpc;
 import dev.almadia.internal.v1.QueueStart;
 import dev.almadia.internal.v1.StoredQueue;
 import dev.almadia.internal.v1.StoredQueueGroup;
@@ -50,6 +53,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
@@ -61,6 +65,8 @@ final class QueueAdmin {
   private final MetadataChanges changes;
   private final QueueLookup lookup;
   private final PositionLookup positions;
+  private final Map<ClaimQueueRequest, CompletableFuture<ClaimQueueResponse>> claims =
+      new ConcurrentHashMap<>();
 
   QueueAdmin(ControlParts parts, QueueLookup lookup, PositionLookup positions) {
     this.broker = parts.context();
@@ -134,7 +140,13 @@ final class QueueAdmin {
           .require();
     }
     Map<String, StoredQueue> queues = new TreeMap<>();
-    old.getQueuesList().forEach(queue -> queues.put(queue.getTopic(), queue));
+    for (QueueImage queue : QueueImage.of(image, old)) {
+      StoredQueue.Builder kept = queue.queue().toBuilder();
+      if (queue.isUnclaimed(image) && !group.getConfig().equals(old.getConfig())) {
+        kept.setOrigin(queue.origin().toBuilder().setConfigured(true));
+      }
+      queues.put(kept.getTopic(), kept.build());
+    }
     for (String topic : new TreeSet<>(request.getRemoveTopicsList())) {
       if (queues.remove(topic) == null) {
         throw new BrokerException(QueueErrors.notFound(old.getGroup(), topic));
@@ -233,7 +245,8 @@ final class QueueAdmin {
     if (old == null || old.topic().topicId() != asked.topic().topicId()) {
       throw new BrokerException(lookup.notFound(asked.name(), asked.topic().name()));
     }
-    StoredQueue.Builder queue = old.queue().toBuilder().clearStarts();
+    StoredQueue.Builder queue =
+        (old.isUnclaimed(image) ? old.claimed() : old.queue()).toBuilder().clearStarts();
     for (int partition = 0; partition < old.topic().partitions().size(); partition++) {
       Long offset = offsets.get(partition);
       queue.addStarts(
@@ -241,8 +254,39 @@ final class QueueAdmin {
               ? old.start(partition)
               : QueueStart.newBuilder().setOffset(offset).build());
     }
-    return old.group().toBuilder()
-        .setQueues(old.group().getQueuesList().indexOf(old.queue()), queue);
+    return old.groupWith(queue.build());
+  }
+
+  /** Takes a queue from its mirror. The lanes of this broker share one call. */
+  CompletableFuture<ClaimQueueResponse> claim(QueueImage queue) {
+    var request =
+        ClaimQueueRequest.newBuilder()
+            .setGroup(queue.name())
+            .setTopic(queue.topic().name())
+            .build();
+    CompletableFuture<ClaimQueueResponse> claim =
+        claims.computeIfAbsent(
+            request,
+            same ->
+                Async.startOn(
+                    Async.timer(broker),
+                    () -> serveClaim(request, CallContext.detached(Caller.SYSTEM, Context.ROOT))));
+    return claim.whenComplete((done, thrown) -> claims.remove(request, claim));
+  }
+
+  CompletableFuture<ClaimQueueResponse> serveClaim(ClaimQueueRequest request, CallContext call) {
+    return change(
+        QueueLaneServiceGrpc.getClaimQueueMethod(),
+        request,
+        call,
+        image -> {
+          QueueImage queue = QueueImage.find(image, request.getGroup(), request.getTopic());
+          if (queue == null) {
+            throw new BrokerException(lookup.notFound(request.getGroup(), request.getTopic()));
+          }
+          return put(queue.groupWith(queue.claimed()));
+        },
+        (image, command, index) -> ClaimQueueResponse.getDefaultInstance());
   }
 
   /** As {@link KafkaQueueCalls#subscribe}. */

@@ -23,7 +23,7 @@ import java.util.Collections;
 import java.util.concurrent.TimeUnit;
 
 /** Validates the requests of QueueService. Stateless. */
-final class QueueChecks {
+public final class QueueChecks {
   static final int TOPICS_MAX = 100;
 
   /** As for consumer groups. It keeps the group's command and description within one message. */
@@ -99,7 +99,7 @@ final class QueueChecks {
   }
 
   /** Checks a group as it would be stored. */
-  static Decision<Ok> check(StoredQueueGroup group) {
+  public static Decision<Ok> check(StoredQueueGroup group) {
     QueueConfig config = QueueImage.withDefaults(group.getConfig());
     if (NewerFields.hasAny(config)) {
       return invalid("config", "unknown settings", "this version does not have them");

@@ -72,13 +72,13 @@ public final class QueueServices implements KafkaQueueCalls {
     this.partitions = parts.partitions();
     BrokerContext broker = leaders.broker();
     lanes = new QueueLanes(broker, parts.partitions(), transactions);
-    local = new LocalLanes(lanes);
-    calls = new LaneCalls(leaders, local);
     lookup = new QueueLookup(broker);
+    admin = new QueueAdmin(parts, lookup, positions);
+    local = new LocalLanes(lanes, admin);
+    calls = new LaneCalls(leaders, local);
     jobs = new JobHandler(leaders, calls, lookup);
     settling = new SettleHandler(leaders, calls, lookup, transactions.calls());
     receiving = new ReceiveHandler(leaders, calls, lookup, settling);
-    admin = new QueueAdmin(parts, lookup, positions);
     LetterStore store = new LetterStore(reads, positions, groups);
     letters = new LetterHandler(leaders, lookup, store, this::redrive);
     reports = new QueueReports(broker, calls, lookup, new LetterCounts(broker, store));
@@ -218,6 +218,7 @@ public final class QueueServices implements KafkaQueueCalls {
         .addMethod(
             QueueLaneServiceGrpc.getReportLanesMethod(),
             Answers.unary((request, call) -> local.report(request)))
+        .addMethod(QueueLaneServiceGrpc.getClaimQueueMethod(), Answers.unary(admin::serveClaim))
         .build();
   }
 }

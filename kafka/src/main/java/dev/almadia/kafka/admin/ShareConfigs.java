@@ -160,6 +160,28 @@ public final class ShareConfigs {
     return rows;
   }
 
+  /**
+   * The settings for another cluster's configs of a group, which include its brokers' defaults.
+   *
+   * @param refused gets each config whose value is not allowed here
+   */
+  public static QueueConfig copyOf(Map<String, String> values, List<String> refused) {
+    QueueConfig.Builder config = DEFAULTS.toBuilder();
+    KEYS.forEach(
+        (name, key) -> {
+          String text = values.getOrDefault(name, key.fallback);
+          try {
+            String value = checked(name, text);
+            if (!value.equals(key.fallback)) {
+              apply(name, value, config.putKafkaConfigs(name, value));
+            }
+          } catch (ConfigException e) {
+            refused.add(name + "=" + SafeText.of(text));
+          }
+        });
+    return config.build();
+  }
+
   /** The settings that these edits change. Throws INVALID_CONFIG. */
   static QueueConfig changeOf(QueueConfig before, List<AlterableConfig> edits) {
     QueueConfig.Builder change = QueueConfig.newBuilder();

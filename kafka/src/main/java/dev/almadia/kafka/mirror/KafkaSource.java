@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.mirror.core.SourceGroups;
 import dev.almadia.broker.mirror.core.SourcePartition;
+import dev.almadia.broker.mirror.core.SourceQueues;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.partition.core.mirror.Fetched;
 import dev.almadia.broker.partition.core.mirror.SourceRange;
@@ -168,6 +169,16 @@ public final class KafkaSource implements MirrorSource {
   @Override
   public CompletableFuture<List<MirrorNote>> differences() {
     return SourceCalls.guarded(new SourceSurvey(calls, config).run());
+  }
+
+  @Override
+  public CompletableFuture<List<String>> shareGroups() {
+    return SourceCalls.guarded(new ShareListing(calls).names());
+  }
+
+  @Override
+  public CompletableFuture<SourceQueues> shareGroup(String name) {
+    return SourceCalls.guarded(new ShareListing(calls).read(name));
   }
 
   @Override

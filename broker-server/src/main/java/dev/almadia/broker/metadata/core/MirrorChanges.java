@@ -37,6 +37,9 @@ final class MirrorChanges {
           command.getRevision() == 0 ? MirrorErrors.exists(name) : MirrorErrors.changed(name));
     }
     long id = old.hasMirror() ? old.getMirror().getMirrorId() : edit.index();
+    if (old.hasMirror() && !old.getMirror().getWhole() && command.getMirror().getWhole()) {
+      QueueGroupChanges.claimQueues(edit, id);
+    }
     edit.mirrors()
         .put(
             name,

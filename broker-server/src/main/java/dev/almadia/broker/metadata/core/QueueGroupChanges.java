@@ -32,6 +32,9 @@ final class QueueGroupChanges {
               ? QueueErrors.exists(name)
               : QueueErrors.changed(name, revision));
     }
+    if (group.getDeleted()) {
+      return delete(edit, name);
+    }
     StoredQueueGroup.Builder next = group.toBuilder().setRevision(edit.index());
     for (StoredQueue.Builder queue : next.getQueuesBuilderList()) {
       TopicImage topic = edit.before().topic(queue.getTopic());
@@ -115,12 +118,29 @@ final class QueueGroupChanges {
                     .setOffset(Math.min(offset, command.getEndOffset())));
           });
       edit.queueGroups()
-          .put(
-              old.name(),
-              group.toBuilder()
-                  .setQueues(group.getQueuesList().indexOf(stored), queue)
-                  .setRevision(edit.index())
-                  .build());
+          .put(old.name(), old.groupWith(queue.build()).setRevision(edit.index()).build());
+    }
+  }
+
+  /** Nothing has noted the use of queues before their mirror became whole, so all count as used. */
+  static void claimQueues(ImageEdit edit, long mirrorId) {
+    for (StoredQueueGroup group : edit.before().queueGroups().values()) {
+      List<StoredQueue> queues =
+          QueueImage.of(edit.before(), group).stream()
+              .map(
+                  one ->
+                      one.topic().origin().getMirrorId() == mirrorId ? one.claimed() : one.queue())
+              .toList();
+      if (!queues.equals(group.getQueuesList())) {
+        edit.queueGroups()
+            .put(
+                group.getGroup(),
+                group.toBuilder()
+                    .clearQueues()
+                    .addAllQueues(queues)
+                    .setRevision(edit.index())
+                    .build());
+      }
     }
   }
 

@@ -2,7 +2,9 @@
 package dev.almadia.broker.metadata.core;
 
 import dev.almadia.internal.v1.LaneName;
+import dev.almadia.internal.v1.QueueOrigin;
 import dev.almadia.internal.v1.QueueStart;
+import dev.almadia.internal.v1.StoredMirror;
 import dev.almadia.internal.v1.StoredQueue;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.QueueConfig;
@@ -109,6 +111,50 @@ public record QueueImage(StoredQueueGroup group, StoredQueue queue, TopicImage t
   /** The starts in all partitions, by number. */
   public List<QueueStart> starts() {
     return IntStream.range(0, topic.partitions().size()).mapToObj(this::start).toList();
+  }
+
+  /** What has happened to the queue under its topic's present mirror. */
+  public QueueOrigin origin() {
+    long mirrorId = topic.origin().getMirrorId();
+    return queue.getOrigin().getMirrorId() == mirrorId
+        ? queue.getOrigin()
+        : QueueOrigin.newBuilder().setMirrorId(mirrorId).build();
+  }
+
+  /** Whether it has only what a mirror gave it. Such a queue has no open records. */
+  public boolean isCopy() {
+    return origin().getCopied() && !origin().getUsed();
+  }
+
+  /** Whether its jobs are still the business of a mirror's source. */
+  public boolean isStandby() {
+    return topic.isMirrored() && isCopy();
+  }
+
+  /** Whether it still has its position from before a mirror adopted its topic. */
+  public boolean isAdopted() {
+    return topic.isMirrored()
+        && queue.getId() < topic.origin().getRevision()
+        && !origin().getUsed();
+  }
+
+  /** Whether a mirror may move it. Nothing is leased until it is claimed. */
+  public boolean isUnclaimed(MetadataImage image) {
+    StoredMirror stored = image.mirrors().get(topic.origin().getMirror());
+    return stored != null
+        && stored.getMirror().getWhole()
+        && stored.getMirror().getMirrorId() == topic.origin().getMirrorId()
+        && !origin().getUsed();
+  }
+
+  /** The queue, marked so that its mirror leaves it alone. */
+  public StoredQueue claimed() {
+    return queue.toBuilder().setOrigin(origin().toBuilder().setUsed(true)).build();
+  }
+
+  /** The group with a new state of this queue. */
+  public StoredQueueGroup.Builder groupWith(StoredQueue next) {
+    return group.toBuilder().setQueues(group.getQueuesList().indexOf(queue), next);
   }
 
   public LaneName lane(int partition) {

@@ -380,6 +380,9 @@ public final class StepDraft {
   }
 
   void countLoss(long offset, long records) {
+    if (facts.queue().isStandby()) {
+      return; // The source's trims arrive before its positions. It counts its own losses.
+    }
     totals.setLost(totals.getLost() + records).setLastLossTimeMs(facts.wallMs());
     DataLoss before = queue.loss;
     long nextOffset = Math.max(offset + records, before == null ? 0 : before.getNextOffset());

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.mirror.core;
+
+import com.google.common.primitives.Longs;
+import dev.almadia.broker.core.MirrorCode;
+import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.codec.text.ShellWords;
+import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.MirrorReport;
+import dev.almadia.internal.v1.QueueOrigin;
+import dev.almadia.internal.v1.QueueStart;
+import dev.almadia.internal.v1.StoredQueue;
+import dev.almadia.internal.v1.StoredQueueGroup;
+import dev.almadia.v1.MirrorGap;
+import dev.almadia.v1.MirrorGapKind;
+import dev.almadia.v1.MirrorGroup;
+import dev.almadia.v1.MirrorGroupState;
+import dev.almadia.v1.QueueConfig;
+import dev.almadia.v1.QueueInfo;
+import dev.almadia.v1.QueuePartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides how one queue group follows its source in one round, and says what it then lacks. One
+ * thread.
+ *
+ * <p>As after a restore, a queue starts anew at its oldest unfinished job. Its {@link QueueOrigin}
+ * says whether it may still be moved.
+ */
+public final class QueuePlan {
+  private static final MirrorGapKind BEHIND = MirrorGapKind.MIRROR_GAP_KIND_BEHIND;
+  private static final MirrorGapKind LEFT_OUT = MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT;
+
+  private final MetadataImage image;
+  private final Map<String, TopicImage> topics;
+  private final String name;
+  private final SourceQueues source;
+  private final long sourceRevision;
+  private final StoredQueueGroup before;
+
+  /** The topics that the group reads on the source. */
+  private final Set<String> read = new TreeSet<>();
+
+  private final List<MirrorGap> gaps = new ArrayList<>();
+  private final MirrorGroup.Builder status;
+
+  /**
+   * Begins the plan.
+   *
+   * @param topics those that follow, and were the same on the source after it gave its answer
+   */
+  public QueuePlan(
+      MetadataImage image, Map<String, TopicImage> topics, String name, SourceQueues source) {
+    this.image = image;
+    this.topics = topics;
+    this.name = name;
+    this.source = source;
+    sourceRevision = Objects.requireNonNullElse(Longs.tryParse(source.group().getEtag()), 0L);
+    before =
+        image
+            .queueGroups()
+            .getOrDefault(name, StoredQueueGroup.newBuilder().setGroup(name).build());
+    source.group().getQueuesList().stream()
+        .map(QueueInfo::getTopic)
+        .filter(topics::containsKey)
+        .forEach(read::add);
+    status = MirrorGroup.newBuilder().setGroup(name).setQueue(true).addAllTopics(read);
+  }
+
+  /** Returns the command that brings the group up to date, if it needs one. Call it once. */
+  public Optional<MetadataCommand> follow(MirrorReports reports) {
+    raise(MirrorGroupState.MIRROR_GROUP_STATE_READY, "it continues at its oldest unfinished job");
+    Map<String, StoredQueue> queues = new TreeMap<>();
+    for (QueueImage old : QueueImage.of(image, before)) {
+      if (!isRemoved(old)) {
+        queues.put(old.topic().name(), old.queue());
+      }
+    }
+    for (QueueInfo info : source.group().getQueuesList()) {
+      TopicImage topic = topics.get(info.getTopic());
+      if (topic != null && !isCurrent(topic)) {
+        gap(BEHIND, topic.name(), "its topic has changed during the comparison");
+      } else if (topic != null) {
+        copyOf(info, topic, reports).ifPresent(queue -> queues.put(topic.name(), queue));
+      }
+    }
+    StoredQueueGroup.Builder next = before.toBuilder().clearQueues().addAllQueues(queues.values());
+    next.setDeleted(queues.isEmpty() && before.getQueuesCount() > 0);
+    if (!read.isEmpty() && !queues.isEmpty()) {
+      configure(next);
+    }
+    return Optional.of(next.build())
+        .filter(group -> !group.equals(before))
+        .map(group -> MetadataCommand.newBuilder().setPutQueueGroup(group).build());
+  }
+
+  private boolean isCurrent(TopicImage topic) {
+    TopicImage now = image.topic(topic.name());
+    return now != null
+        && now.topicId() == topic.topicId()
+        && now.origin().getRevision() == topic.origin().getRevision();
+  }
+
+  /** Whoever clears the source after a promotion does not mean the queues here. */
+  private boolean isRemoved(QueueImage old) {
+    String topic = old.topic().name();
+    if (!topics.containsKey(topic) || read.contains(topic)) {
+      return false;
+    }
+    if (old.isAdopted()) {
+      gap(
+          LEFT_OUT,
+          topic,
+          "the source lacks it, so it keeps its position from before the adoption; move it with 'almadia queues seek', or delete it");
+    }
+    return old.isStandby()
+        && (sourceRevision == 0 || sourceRevision > old.origin().getSourceRevision());
+  }
+
+  /** Empty if the queue stays as it is. */
+  private Optional<StoredQueue> copyOf(QueueInfo info, TopicImage topic, MirrorReports reports) {
+    QueueImage old = QueueImage.find(image, name, topic.name());
+    if (old != null && old.origin().getUsed()) {
+      raise(
+          MirrorGroupState.MIRROR_GROUP_STATE_MOVED,
+          "it has its own position in '" + topic.name() + "' here" + toFollowAgain());
+      return Optional.empty();
+    }
+    if (info.getWorkerCount() + info.getStats().getLeased() > 0) {
+      raise(
+          MirrorGroupState.MIRROR_GROUP_STATE_WAITING,
+          "the source has heard from its workers lately; stop them there");
+    }
+    QueueImage copy = old != null && old.isCopy() ? old : null;
+    StoredQueue.Builder queue =
+        copy != null ? copy.queue().toBuilder().clearStarts() : firstCopy(topic, old);
+    Map<Integer, QueuePartition> partitions = new HashMap<>();
+    info.getPartitionsList().forEach(one -> partitions.put(one.getPartition(), one));
+    int unknown = 0;
+    int behind = 0;
+    for (int number = 0; number < topic.partitions().size(); number++) {
+      QueuePartition there = partitions.getOrDefault(number, QueuePartition.getDefaultInstance());
+      QueueStart kept = copy == null ? QueueStart.getDefaultInstance() : copy.start(number);
+      // A start at the end is taken once. If it moved on with the end, it would pass new jobs.
+      OptionalLong found =
+          copy != null && there.getOldestOffset() == SourceQueues.LATEST
+              ? OptionalLong.of(kept.getOffset())
+              : offsetOf(there, reports.current(topic, number));
+      long offset = found.orElse(kept.getOffset());
+      queue.addStarts(
+          offset == kept.getOffset() ? kept : QueueStart.newBuilder().setOffset(offset).build());
+      unknown += found.isEmpty() ? 1 : 0;
+      behind += topic.isMirrored() && offset < there.getOldestOffset() ? 1 : 0;
+    }
+    if (unknown + behind > 0) {
+      String why =
+          unknown > 0
+              ? "a partition does not answer or is not compared yet"
+              : "its position is beyond the copied records";
+      raise(MirrorGroupState.MIRROR_GROUP_STATE_WAITING, why);
+      gap(BEHIND, topic.name(), why);
+    }
+    // Offset 0 skips nothing, but must not replace earlier progress or a start at the end.
+    boolean needsAll =
+        old != null
+            || partitions.values().stream()
+                .anyMatch(one -> one.getOldestOffset() == SourceQueues.LATEST);
+    return copy == null && unknown > 0 && needsAll ? Optional.empty() : Optional.of(queue.build());
+  }
+
+  private StoredQueue.Builder firstCopy(TopicImage topic, @Nullable QueueImage old) {
+    return StoredQueue.newBuilder()
+        .setTopic(topic.name())
+        .setTopicId(topic.topicId())
+        .setOrigin(
+            QueueOrigin.newBuilder()
+                .setMirrorId(topic.origin().getMirrorId())
+                .setCopied(true)
+                .setSourceRevision(sourceRevision)
+                .setConfigured(old != null && old.origin().getConfigured()));
+  }
+
+  /** Offsets behind the copy belong to other jobs after a promotion, so no position passes it. */
+  private static OptionalLong offsetOf(QueuePartition there, @Nullable MirrorReport report) {
+    boolean isLatest = there.getOldestOffset() == SourceQueues.LATEST;
+    if (there.hasFailure()
+        || report == null
+        || (report.getState().getOn()
+            && (!report.getVerified() || (isLatest && !report.hasLagMs())))) {
+      return OptionalLong.empty();
+    }
+    long copiedOffset = report.getState().getCopiedOffset();
+    return OptionalLong.of(
+        isLatest ? copiedOffset : Math.min(Math.max(0, there.getOldestOffset()), copiedOffset));
+  }
+
+  private void configure(StoredQueueGroup.Builder next) {
+    QueueConfig config = source.group().getConfig();
+    long mirrorId = topics.values().iterator().next().origin().getMirrorId();
+    List<QueueImage> queues = QueueImage.of(image, next.build());
+    boolean isNew = before.getRevision() == 0;
+    if (!isNew && queues.stream().noneMatch(queue -> queue.topic().isMirrored())) {
+      return; // As with topics, the promotion makes the settings local.
+    }
+    if (!source.lacking().isEmpty()) {
+      gaps(LEFT_OUT, source.lacking());
+    }
+    if (!queues.stream()
+        .allMatch(
+            queue ->
+                queue.isCopy()
+                    && !queue.origin().getConfigured()
+                    && queue.origin().getMirrorId() == mirrorId)) {
+      if (!QueueImage.withDefaults(config).equals(QueueImage.withDefaults(before.getConfig()))) {
+        gaps(
+            LEFT_OUT,
+            "its settings differ, and stay because it was changed or used here, or has other topics"
+                + toFollowAgain());
+      }
+    } else if (isNew || !source.hidesSettings()) {
+      next.setConfig(config).setDeadLetterTopicId(targetId(config.getDeadLetterTopic(), mirrorId));
+    }
+  }
+
+  /** A local topic that only has the name may have other readers, so it gets no dead letters. */
+  private long targetId(String target, long mirrorId) {
+    TopicImage topic = image.topic(target);
+    if (topic != null
+        && (topic.origin().getMirrorId() == mirrorId
+            || topic.topicId() == before.getDeadLetterTopicId())) {
+      return topic.topicId();
+    }
+    if (!target.isEmpty()) {
+      gaps(
+          LEFT_OUT,
+          "the mirror lacks its dead-letter topic '"
+              + SafeText.of(target)
+              + "', so dead jobs would wait; mirror that topic, or use 'almadia queues alter --dead-letter'");
+    }
+    return 0;
+  }
+
+  private String toFollowAgain() {
+    return "; to copy it anew: almadia queues delete " + ShellWords.quote(name);
+  }
+
+  /** Notes that the group was not copied. Only a cause that passes holds a promotion back. */
+  public void fail(boolean isPassing, String why) {
+    gaps.clear();
+    raise(
+        isPassing
+            ? MirrorGroupState.MIRROR_GROUP_STATE_WAITING
+            : MirrorGroupState.MIRROR_GROUP_STATE_NOT_COPIED,
+        why);
+    if (read.isEmpty()) {
+      before.getQueuesList().stream()
+          .map(StoredQueue::getTopic)
+          .filter(topics::containsKey)
+          .forEach(status::addTopics);
+    }
+    gaps(isPassing ? BEHIND : LEFT_OUT, why);
+  }
+
+  /** The state with the highest number counts. */
+  private void raise(MirrorGroupState state, String reason) {
+    if (state.getNumber() > status.getStateValue()) {
+      status.setState(state).setReason(reason);
+    }
+  }
+
+  private void gaps(MirrorGapKind kind, String why) {
+    for (String topic : status.getTopicsCount() == 0 ? List.of("") : status.getTopicsList()) {
+      gap(kind, topic, why);
+    }
+  }
+
+  private void gap(MirrorGapKind kind, String topic, String why) {
+    gaps.add(
+        MirrorCode.QUEUES_NOT_COPIED
+            .gap(kind, topic, "queue group '" + SafeText.of(name) + "': " + why)
+            .toBuilder()
+            .setGroup(name)
+            .build());
+  }
+
+  /** Whether the group is known to read one of the topics. */
+  public boolean hasTopics() {
+    return status.getTopicsCount() > 0;
+  }
+
+  /** The sum of a round's plans. */
+  public static Compared compared(Set<String> topics, List<QueuePlan> plans) {
+    return new Compared(
+        topics,
+        plans.stream().flatMap(plan -> plan.gaps.stream()).toList(),
+        plans.stream().filter(QueuePlan::hasTopics).map(plan -> plan.status.build()).toList());
+  }
+}
