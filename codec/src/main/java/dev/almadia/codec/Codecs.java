@@ -16,6 +16,7 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream.BLOCKSIZE;
 import net.jpountz.lz4.LZ4FrameOutputStream.FLG;
 import net.jpountz.xxhash.XXHashFactory;
+import org.jspecify.annotations.Nullable;
 
 /** Compresses and decompresses record sets. Stateless. */
 public final class Codecs {
@@ -41,9 +42,19 @@ public final class Codecs {
     return switch (codec) {
       case CODEC_GZIP -> new GzipUnpacker(data, offset, length);
       case CODEC_LZ4 -> new Lz4Unpacker(data, offset, length);
-      case CODEC_ZSTD -> new ZstdUnpacker(data, offset, length);
+      case CODEC_ZSTD -> new ZstdUnpacker(data, offset, length, ZstdUnpacker.WINDOW_LOG_MAX);
       case CODEC_UNSPECIFIED, UNRECOGNIZED -> throw unknown(codec);
     };
+  }
+
+  /**
+   * Opens a Zstandard frame of the levels 20 to 22, which {@link #open} refuses; null for others.
+   */
+  public static @Nullable Unpacker openWideZstd(byte[] data, int offset, int length)
+      throws CodecException {
+    return ZstdUnpacker.hasWideWindow(data, offset, length)
+        ? new ZstdUnpacker(data, offset, length, ZstdUnpacker.WIDE_WINDOW_LOG_MAX)
+        : null;
   }
 
   /**

@@ -11,7 +11,16 @@ final class ZstdUnpacker implements Unpacker {
    * Largest window, as a power of two: 8 MiB, what the RFC asks every decoder for. The window is
    * native memory, and a few bytes of header can ask for gigabytes.
    */
-  private static final int WINDOW_LOG_MAX = 23;
+  static final int WINDOW_LOG_MAX = 23;
+
+  /** The window of level 22. Only as much of it is touched as a caller reads. */
+  static final int WIDE_WINDOW_LOG_MAX = 27;
+
+  private static final int FLAGS_AT = 4;
+  private static final int NO_WINDOW_FLAG = 0x20;
+
+  /** The byte after the flags has the window's exponent, less 10, in its upper five bits. */
+  private static final int WINDOW_BYTE_MAX = (WINDOW_LOG_MAX - 10) << 3;
 
   private static final int MAGIC = 0xFD2FB528;
 
@@ -19,14 +28,20 @@ final class ZstdUnpacker implements Unpacker {
   private final ByteBuffer in;
   private boolean ended;
 
-  ZstdUnpacker(byte[] data, int offset, int length) throws CodecException {
+  ZstdUnpacker(byte[] data, int offset, int length, int windowLogMax) throws CodecException {
     // Not left to the library, which takes skippable frames and those of old versions, too.
     if (length < Integer.BYTES || LittleEndian.int32(data, offset) != MAGIC) {
       throw new CodecException("zstd: no valid frame header");
     }
     in = ByteBuffer.wrap(data, offset, length);
     ZstdLibrary.demand();
-    context = new ZstdDecompressCtx().setLongMax(WINDOW_LOG_MAX);
+    context = new ZstdDecompressCtx().setLongMax(windowLogMax);
+  }
+
+  static boolean hasWideWindow(byte[] data, int offset, int length) {
+    return length > FLAGS_AT + 1
+        && (data[offset + FLAGS_AT] & NO_WINDOW_FLAG) == 0
+        && Byte.toUnsignedInt(data[offset + FLAGS_AT + 1]) > WINDOW_BYTE_MAX;
   }
 
   @Override

@@ -3,12 +3,13 @@ package dev.almadia.codec.kafka;
 
 import dev.almadia.codec.CodecException;
 import dev.almadia.codec.Codecs;
+import dev.almadia.codec.Unpacker;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Removes records from a Kafka batch. The others keep their bytes, offsets and timestamps. */
+/** Rewrites a Kafka batch. The records that stay keep their bytes, offsets and timestamps. */
 public final class KafkaBatchFilter {
   private KafkaBatchFilter() {}
 
@@ -44,6 +45,26 @@ public final class KafkaBatchFilter {
         .putInt(KafkaBatch.LAST_OFFSET_DELTA_AT, (int) (lastOffset - batch.baseOffset()))
         .putLong(KafkaBatch.MAX_TIMESTAMP_AT, maxTimestampMs)
         .putInt(KafkaBatch.COUNT_AT, count);
+    rebuilt.renewCrc();
+    return rebuilt;
+  }
+
+  /** Compresses a batch anew if its Zstandard window is wider than readers here accept. */
+  public static KafkaBatch withUsualWindow(KafkaBatch batch) throws CodecException {
+    int length = batch.sizeBytes() - KafkaBatch.HEADER_BYTES;
+    Unpacker wide =
+        batch.compression() == KafkaCompression.ZSTD
+            ? Codecs.openWideZstd(
+                batch.array(), batch.arrayOffset() + KafkaBatch.HEADER_BYTES, length)
+            : null;
+    if (wide == null) {
+      return batch;
+    }
+    ByteBuffer records = KafkaCompression.unpack(wide, length, KafkaRecords.INFLATED_BYTES_MAX);
+    if (records == null) {
+      throw new CodecException("its records are too large once decompressed");
+    }
+    KafkaBatch rebuilt = withRecords(batch, records.array(), records.limit());
     rebuilt.renewCrc();
     return rebuilt;
   }

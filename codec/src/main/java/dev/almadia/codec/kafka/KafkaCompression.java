@@ -54,13 +54,14 @@ public enum KafkaCompression {
     return switch (this) {
       case NONE -> length > bytesMax ? null : ByteBuffer.wrap(data, offset, length);
       case SNAPPY -> Snappy.inflate(data, offset, length, bytesMax);
-      case GZIP, LZ4, ZSTD -> unpack(data, offset, length, bytesMax);
+      case GZIP, LZ4, ZSTD -> unpack(Codecs.open(codec(), data, offset, length), length, bytesMax);
     };
   }
 
-  private @Nullable ByteBuffer unpack(byte[] data, int offset, int length, int bytesMax)
+  /** Reads and closes an unpacker of so many compressed bytes; null beyond the limit. */
+  static @Nullable ByteBuffer unpack(Unpacker unpacker, int length, int bytesMax)
       throws CodecException {
-    try (Unpacker unpacker = Codecs.open(codec(), data, offset, length)) {
+    try (unpacker) {
       byte[] out = new byte[(int) Math.min(bytesMax, (long) LIKELY_RATIO * length) + 1];
       int at = 0;
       while (at <= bytesMax) {

@@ -29,6 +29,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -201,6 +202,19 @@ class MirrorEntriesTest {
           .isEqualTo(log.records.stream().filter(one -> one.offset >= start).toList());
       assertThat(step.state().getCopiedOffset()).isEqualTo(log.end);
     }
+  }
+
+  @Test
+  void aBatchWithAWideZstandardWindowIsCompressedAnew() throws Exception {
+    Log log = new Log(new Random(1), List.of("zstd"));
+    byte[] value = {7};
+    log.bytes.put(
+        MemoryRecords.withRecords(
+                log.end, Compression.zstd().level(20).build(), new SimpleRecord(5, value))
+            .buffer());
+    log.records.add(new Seen(log.end++, 5, ByteBuffer.wrap(value), false));
+
+    assertThat(read(log.copyFrom(0).entries())).isEqualTo(log.records);
   }
 
   /** Most damage gets a fitting CRC, so that it reaches the later checks. */

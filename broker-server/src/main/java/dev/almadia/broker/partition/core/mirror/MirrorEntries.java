@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Turns one fetch into entries. It reads every record, because a batch that consumers cannot parse
  * would block them for ever. One use, on one thread.
  *
- * <p>A batch keeps its bytes, unless it starts before the wanted offset or compaction has thinned
- * its end. Neighbours of one kind and fate share an entry.
+ * <p>A batch keeps its bytes, unless it starts before the wanted offset, compaction has thinned its
+ * end, or its Zstandard window is too wide. Neighbours of one kind and fate share an entry.
  */
 final class MirrorEntries {
   /** Counts inflated bytes, because gRPC's readers convert a whole entry at once. */

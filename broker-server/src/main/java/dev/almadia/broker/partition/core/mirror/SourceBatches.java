@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.core.mirror;
 import dev.almadia.codec.CodecException;
 import dev.almadia.codec.kafka.FetchedBatches;
 import dev.almadia.codec.kafka.KafkaBatch;
+import dev.almadia.codec.kafka.KafkaBatchFilter;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.PriorityQueue;
@@ -50,7 +51,7 @@ public final class SourceBatches {
       at += batch.sizeBytes();
       nextOffset = batch.nextOffset();
       if (batch.isControl() ? FetchedBatches.isMarker(batch) : batch.count() > 0) {
-        return batch;
+        return KafkaBatchFilter.withUsualWindow(batch);
       }
     }
   }
