@@ -24,6 +24,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.jspecify.annotations.Nullable;
@@ -55,11 +56,18 @@ final class SourceClient implements AutoCloseable {
     }
   }
 
-  /** Fetches that wait for records have their own connection, because a broker answers in order. */
-  private record Lane(String address, boolean waits) {}
+  /**
+   * A broker answers in order, and a quota pauses a whole connection. So fetches have their own,
+   * and those that wait for records another.
+   */
+  private record Lane(String address, boolean fetches, boolean waits) {}
 
   /** Work for the thread. It starts once the network is there, and must end in time. */
-  private record Task(Consumer<SourceNetwork> start, CompletableFuture<?> done, long sinceNanos) {}
+  private record Task(
+      Consumer<SourceNetwork> start,
+      CompletableFuture<?> done,
+      @Nullable Lane lane,
+      long sinceNanos) {}
 
   private final Mirror mirror;
   private final Supplier<Map<String, String>> settingsNow;
@@ -93,6 +101,7 @@ final class SourceClient implements AutoCloseable {
     // Kafka's clients accept a listener's name before an address.
     return submit(
         done,
+        null,
         ready ->
             done.complete(
                 Splitter.on(',')
@@ -114,13 +123,15 @@ final class SourceClient implements AutoCloseable {
                   : "an address of the source is not HOST:PORT"));
       return call.done;
     }
+    Lane lane = new Lane(address, request.apiKey() == ApiKeys.FETCH, waits);
     return submit(
         call.done,
+        lane,
         ready ->
             links
                 .computeIfAbsent(
-                    new Lane(address, waits),
-                    lane ->
+                    lane,
+                    same ->
                         new SourceLink(
                             ready,
                             SourceNetwork.node(links.size() + 1, parsed),
@@ -139,8 +150,8 @@ final class SourceClient implements AutoCloseable {
   }
 
   private <T> CompletableFuture<T> submit(
-      CompletableFuture<T> done, Consumer<SourceNetwork> start) {
-    submitted.add(new Task(start, done, System.nanoTime()));
+      CompletableFuture<T> done, @Nullable Lane lane, Consumer<SourceNetwork> start) {
+    submitted.add(new Task(start, done, lane, System.nanoTime()));
     if (isClosed) {
       done.completeExceptionally(closed());
     }
@@ -196,7 +207,9 @@ final class SourceClient implements AutoCloseable {
       task.start.accept(ready);
     }
     for (Task task : started) {
-      if (System.nanoTime() - task.sinceNanos > CALL_NANOS) {
+      SourceLink link = links.get(task.lane);
+      long quotaNanos = link == null ? 0 : TimeUnit.MILLISECONDS.toNanos(2L * link.quotaWaitMs());
+      if (System.nanoTime() - task.sinceNanos > CALL_NANOS + quotaNanos) {
         task.done.completeExceptionally(
             MirrorErrors.ofSource(
                 MirrorCode.SOURCE_UNREACHABLE.note("the source does not answer in time")));

@@ -30,6 +30,11 @@ final class SourceLink {
 
   private static final int CLUSTER_ID_CHARS_MAX = 128;
 
+  /** Other brokers may share the quota, so a request can wait for several pauses. */
+  private static final long PAUSES_AWAITED = 4;
+
+  private static final int QUOTA_WAIT_MS_MAX = 120_000;
+
   private enum State {
     CLOSED,
     PROBING,
@@ -46,6 +51,7 @@ final class SourceLink {
   private final Queue<SourceClient.Call> waiting = new ArrayDeque<>();
   private State state = State.CLOSED;
   private long connection;
+  private int quotaWaitMs;
 
   /** Why the last attempt failed. Calls get it at once until the next one may begin. */
   private @Nullable MirrorNote failure;
@@ -61,6 +67,11 @@ final class SourceLink {
 
   void add(SourceClient.Call call) {
     waiting.add(call);
+  }
+
+  /** How long a quota may delay a call, before it is sent and again on the source. */
+  int quotaWaitMs() {
+    return quotaWaitMs;
   }
 
   boolean hasWaitingCalls() {
@@ -91,6 +102,8 @@ final class SourceLink {
           call.request(),
           response -> {
             if (response.hasResponse()) {
+              long pauseMs = Math.max(0, response.responseBody().throttleTimeMs());
+              quotaWaitMs = (int) Math.min(QUOTA_WAIT_MS_MAX, PAUSES_AWAITED * pauseMs);
               call.done().complete(new SourceClient.Reply(response.responseBody(), number));
             } else {
               call.fail(noAnswer(response));
@@ -114,7 +127,7 @@ final class SourceLink {
       AbstractRequest.Builder<?> request, RequestCompletionHandler handler, long nowMs) {
     client.send(
         client.newClientRequest(
-            node.idString(), request, nowMs, true, SourceNetwork.REQUEST_MS, handler),
+            node.idString(), request, nowMs, true, SourceNetwork.REQUEST_MS + quotaWaitMs, handler),
         nowMs);
   }
 

@@ -10,6 +10,7 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.core.ByteSlice;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.IsolationLevel;
@@ -35,82 +37,137 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.requests.ListOffsetsResponse;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the records and ranges of a source's partitions. Any thread. */
-record SourceReads(SourceCalls calls) {
+/**
+ * Reads the records and ranges of a source's partitions. Any thread.
+ *
+ * <p>Beyond a quota, Kafka answers without partitions, and Almadia with the records. Both name a
+ * pause (KIP-219), which the connection keeps.
+ */
+final class SourceReads {
   /** Later versions name topics by their ids. */
   private static final short FETCH_BY_NAME_VERSION = 12;
 
   /** A partition gets a part of a large answer, so that several commit beside each other. */
   private static final int PARTITION_BYTES_MAX = 2 << 20;
 
+  /** Answers shrink until a quota's pauses are this short, so that the partitions take turns. */
+  private static final long PAUSE_MS_MAX = 5_000;
+
+  private static final int QUOTA_BYTES_MIN = 16 << 10;
+
+  /** An empty answer is asked for again this long. Kafka measures a quota over 11 s. */
+  private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+  private final SourceCalls calls;
+
+  // Set by the client's thread with each answer.
+  private volatile long quotaBytes = Integer.MAX_VALUE;
+
+  SourceReads(SourceCalls calls) {
+    this.calls = calls;
+  }
+
   CompletableFuture<List<Fetched>> fetch(List<MirrorSource.Read> reads, int bytesMax, int waitMs) {
+    return fetch(reads, bytesMax, waitMs, System.nanoTime() + REPEAT_NANOS);
+  }
+
+  private CompletableFuture<List<Fetched>> fetch(
+      List<MirrorSource.Read> reads, int bytesMax, int waitMs, long untilNanos) {
+    int bytes = (int) Math.min(bytesMax, quotaBytes);
+    return calls
+        .fetch(reads.get(0).partition().leader(), waitMs > 0, requestOf(reads, bytes, waitMs))
+        .thenCompose(
+            reply -> {
+              FetchResponseData answer = ((FetchResponse) reply.response()).data();
+              int pauseMs = answer.throttleTimeMs();
+              fitToQuota(bytes, answer);
+              if (pauseMs <= 0 || !answer.responses().isEmpty() || answer.errorCode() != 0) {
+                return resultsOf(reads, answer, reply.connection());
+              }
+              if (System.nanoTime() - untilNanos < 0) {
+                return fetch(reads, bytesMax, waitMs, untilNanos);
+              }
+              Fetched throttled =
+                  new Fetched.Failed(
+                      MirrorCode.SOURCE_THROTTLED.note(
+                          "a quota of the source holds the records back; if that lasts, raise it"));
+              return CompletableFuture.completedFuture(
+                  Collections.nCopies(reads.size(), throttled));
+            });
+  }
+
+  private void fitToQuota(int askedBytes, FetchResponseData answer) {
+    if (answer.throttleTimeMs() > PAUSE_MS_MAX) {
+      quotaBytes = Math.max(QUOTA_BYTES_MIN, askedBytes * PAUSE_MS_MAX / answer.throttleTimeMs());
+    } else if (answer.throttleTimeMs() < PAUSE_MS_MAX / 2 && askedBytes == quotaBytes) {
+      quotaBytes = 2L * askedBytes;
+    }
+  }
+
+  private static Uuid idOf(SourcePartition partition) {
+    return partition.topicId().isEmpty() ? Uuid.ZERO_UUID : Uuid.fromString(partition.topicId());
+  }
+
+  private static FetchRequest.Builder requestOf(
+      List<MirrorSource.Read> reads, int bytesMax, int waitMs) {
     Map<TopicPartition, FetchRequest.PartitionData> wanted = new LinkedHashMap<>();
-    Map<Uuid, String> names = new HashMap<>();
     for (MirrorSource.Read read : reads) {
       SourcePartition partition = read.partition();
-      Uuid id =
-          partition.topicId().isEmpty() ? Uuid.ZERO_UUID : Uuid.fromString(partition.topicId());
-      names.put(id, partition.topic());
       wanted.put(
           keyOf(partition),
           new FetchRequest.PartitionData(
-              id,
+              idOf(partition),
               read.offset(),
               -1,
               Math.min(bytesMax, PARTITION_BYTES_MAX),
               Optional.of(partition.leaderEpoch()).filter(epoch -> epoch >= 0)));
     }
     short version =
-        names.containsKey(Uuid.ZERO_UUID)
+        reads.stream().anyMatch(read -> read.partition().topicId().isEmpty())
             ? FETCH_BY_NAME_VERSION
             : ApiKeys.FETCH.latestVersion(false);
-    var request =
-        FetchRequest.Builder.forConsumer(version, waitMs, 1, wanted)
-            .isolationLevel(IsolationLevel.READ_COMMITTED)
-            .setMaxBytes(bytesMax);
-    return calls
-        .fetch(reads.get(0).partition().leader(), waitMs > 0, request)
-        .thenCompose(
-            reply -> {
-              Map<TopicPartition, FetchResponseData.PartitionData> answers = new HashMap<>();
-              for (var topic : ((FetchResponse) reply.response()).data().responses()) {
-                String name =
-                    topic.topic().isEmpty()
-                        ? names.getOrDefault(topic.topicId(), "")
-                        : topic.topic();
-                topic
-                    .partitions()
-                    .forEach(
-                        data -> answers.put(new TopicPartition(name, data.partitionIndex()), data));
-              }
-              Function<SourcePartition, FetchResponseData.PartitionData> dataOf =
-                  partition ->
-                      Objects.requireNonNullElseGet(
-                          answers.get(keyOf(partition)),
-                          () ->
-                              FetchResponse.partitionResponse(
-                                  partition.number(), Errors.UNKNOWN_SERVER_ERROR));
-              List<SourcePartition> partitions =
-                  reads.stream().map(MirrorSource.Read::partition).toList();
-              // Such a refusal does not say on which side the offset lies.
-              return ranges(
-                      partitions.stream()
-                          .filter(
-                              partition ->
-                                  dataOf.apply(partition).errorCode()
-                                      == Errors.OFFSET_OUT_OF_RANGE.code())
-                          .toList())
-                  .thenApply(
-                      ranges ->
-                          partitions.stream()
-                              .map(
-                                  partition ->
-                                      fetched(
-                                          dataOf.apply(partition),
-                                          ranges.get(partition),
-                                          reply.connection() + "/" + partition.leaderEpoch()))
-                              .toList());
-            });
+    return FetchRequest.Builder.forConsumer(version, waitMs, 1, wanted)
+        .isolationLevel(IsolationLevel.READ_COMMITTED)
+        .setMaxBytes(bytesMax);
+  }
+
+  private CompletableFuture<List<Fetched>> resultsOf(
+      List<MirrorSource.Read> reads, FetchResponseData answer, long connection) {
+    Map<Uuid, String> names = new HashMap<>();
+    reads.forEach(read -> names.put(idOf(read.partition()), read.partition().topic()));
+    Map<TopicPartition, FetchResponseData.PartitionData> answers = new HashMap<>();
+    for (var topic : answer.responses()) {
+      String name =
+          topic.topic().isEmpty() ? names.getOrDefault(topic.topicId(), "") : topic.topic();
+      topic
+          .partitions()
+          .forEach(data -> answers.put(new TopicPartition(name, data.partitionIndex()), data));
+    }
+    Function<SourcePartition, FetchResponseData.PartitionData> dataOf =
+        partition ->
+            Objects.requireNonNullElseGet(
+                answers.get(keyOf(partition)),
+                () ->
+                    FetchResponse.partitionResponse(
+                        partition.number(), Errors.UNKNOWN_SERVER_ERROR));
+    List<SourcePartition> partitions = reads.stream().map(MirrorSource.Read::partition).toList();
+    // Such a refusal does not say on which side the offset lies.
+    return ranges(
+            partitions.stream()
+                .filter(
+                    partition ->
+                        dataOf.apply(partition).errorCode() == Errors.OFFSET_OUT_OF_RANGE.code())
+                .toList())
+        .thenApply(
+            ranges ->
+                partitions.stream()
+                    .map(
+                        partition ->
+                            fetched(
+                                dataOf.apply(partition),
+                                ranges.get(partition),
+                                connection + "/" + partition.leaderEpoch()))
+                    .toList());
   }
 
   private static Fetched fetched(

@@ -89,6 +89,12 @@ public final class FetchPlan {
    * @param askedMs when the fetch was sent
    */
   public Step take(Fetched fetched, long askedMs, TopicConfig config) {
+    if (fetched instanceof Fetched.Failed failed
+        && MirrorCode.SOURCE_THROTTLED.isOf(failed.note())) {
+      // The session stays, because fetching the last record again would use up the quota.
+      note = MirrorCode.stops(note) ? note : failed.note();
+      return step(List.of(), 0);
+    }
     long asked = offset();
     probesEnd = false;
     if (fetched instanceof Fetched.Failed failed) {

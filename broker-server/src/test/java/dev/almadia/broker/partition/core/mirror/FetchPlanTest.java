@@ -66,6 +66,16 @@ class FetchPlanTest {
   }
 
   @Test
+  void aQuotaDoesNotMakeThePlanFetchItsLastRecordAgain() {
+    assertThat(noteAfter(new Fetched.Failed(MirrorCode.SOURCE_THROTTLED.note("quota"))))
+        .isEqualTo("SOURCE_THROTTLED");
+    assertThat(plan.offset()).isEqualTo(3);
+
+    take(new Fetched.Failed(MirrorCode.SOURCE_UNREACHABLE.note("gone")));
+    assertThat(plan.offset()).isEqualTo(2);
+  }
+
+  @Test
   void anotherLastRecordStopsTheCopyEvenAfterAFailoverAndATrim() {
     failOver();
     assertThat(noteAfter(records("second", 0, 5, batch("b", 2, 3, 4))))
