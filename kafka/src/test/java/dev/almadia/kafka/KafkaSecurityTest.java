@@ -9,7 +9,10 @@ import com.google.protobuf.Message;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.security.auth.TestJwts;
+import dev.almadia.kafka.api.CarriedCalls;
 import dev.almadia.kafka.data.TestTopic;
 import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.AccessServiceGrpc;
@@ -17,12 +20,18 @@ import dev.almadia.v1.Binding;
 import dev.almadia.v1.CreateApiKeyRequest;
 import dev.almadia.v1.DeleteApiKeyRequest;
 import dev.almadia.v1.GetSecurityReportRequest;
+import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.GrantRoleRequest;
+import dev.almadia.v1.ListAclsRequest;
+import dev.almadia.v1.ListTopicsRequest;
 import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.RevokeRoleRequest;
 import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.SetQuotaRequest;
 import dev.almadia.v1.SetSecurityModeRequest;
+import dev.almadia.v1.TopicServiceGrpc;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -247,6 +256,38 @@ class KafkaSecurityTest {
       }
     }
     assertThat(report()).contains("kafka/Metadata UNAUTHENTICATED");
+  }
+
+  private static <Q, R> Decision<R> carry(
+      RawClient client, MethodDescriptor<Q, R> method, Q request) throws IOException {
+    return CarriedCalls.answerOf(method, client.call(CarriedCalls.requestOf(method, request)))
+        .orElseThrow();
+  }
+
+  @Test
+  void aCarriedCallHasTheRightsOfTheGrpcPort() throws IOException {
+    RawClient client = loggedIn(2, newKey("standby"));
+    grant("key:standby", AccessRole.ACCESS_ROLE_READER, "open");
+    var secret = GetTopicRequest.newBuilder().setTopic("secret").build();
+
+    assertThat(
+            carry(
+                    client,
+                    TopicServiceGrpc.getListTopicsMethod(),
+                    ListTopicsRequest.getDefaultInstance())
+                .value()
+                .getTopicsList())
+        .map(topic -> topic.getTopic())
+        .containsExactly("open");
+    assertThat(
+            List.of(
+                carry(client, TopicServiceGrpc.getGetTopicMethod(), secret),
+                carry(
+                    client,
+                    AccessServiceGrpc.getListAclsMethod(),
+                    ListAclsRequest.getDefaultInstance())))
+        .allMatch(
+            answer -> Failures.codeOf(answer.error()) == Status.Code.PERMISSION_DENIED.value());
   }
 
   @Test

@@ -2,10 +2,10 @@
 package dev.almadia.broker.mirror;
 
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.core.SafeText;
-import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ListPartitionsRequest;
 import dev.almadia.v1.ListTopicsRequest;
 import dev.almadia.v1.ListTransactionsRequest;
@@ -18,6 +18,7 @@ import dev.almadia.v1.TransactionInfo;
 import dev.almadia.v1.TransactionServiceGrpc;
 import dev.almadia.v1.TransactionState;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -117,7 +118,7 @@ record SourceLists(MirrorSource source, Set<String> topics) {
               page -> {
                 if (page.isRefused()) {
                   boolean isDenied =
-                      page.error().reason() == ErrorReason.ERROR_REASON_HTTP_ACCESS_DENIED;
+                      Failures.codeOf(page.error()) == Status.Code.PERMISSION_DENIED.value();
                   throw failure(
                       isDenied ? MirrorCode.SOURCE_REFUSED : MirrorCode.SOURCE_UNREACHABLE,
                       page.error().message());

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.mirror;
 
+import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.SafeText;
@@ -11,23 +13,30 @@ import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors;
+import dev.almadia.broker.metadata.core.topics.TopicMirrors.Scope;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.mirror.core.Compared;
+import dev.almadia.broker.mirror.core.CopiedSettings;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.StoredMirror;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.MirrorGapKind;
 import dev.almadia.v1.MirrorNote;
+import dev.almadia.v1.MirrorOrigin;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.UpdateTopicRequest;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,6 +44,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,10 +61,24 @@ final class TopicRound {
   /** The topics whose partitions and settings this round has compared. */
   private final Set<String> comparedTopics = new TreeSet<>();
 
+  /** The topics whose problem may pass by itself. */
+  private final Set<String> delayed = new TreeSet<>();
+
+  private final List<MirrorGap> leftOut = new ArrayList<>();
+
   private final MirrorContext context;
   private final MirrorSource source;
   private final boolean isDry;
   private MetadataImage image;
+
+  /**
+   * The settings of one topic of the source.
+   *
+   * @param copy gives them to a topic
+   * @param leftOutOf says what that topic then lacks
+   */
+  private record Settings(
+      Scope scope, UnaryOperator<Topic> copy, Function<Topic, List<String>> leftOutOf) {}
 
   TopicRound(MirrorContext context, MirrorSource source, boolean isDry) {
     this.context = context;
@@ -69,12 +93,15 @@ final class TopicRound {
 
   /** The gaps of the topics that this round has compared, and of those that it has skipped. */
   Compared compared() {
-    List<MirrorGap> gaps = new ArrayList<>();
+    List<MirrorGap> gaps = new ArrayList<>(leftOut);
     problems.forEach(
         (topic, note) ->
             gaps.add(
                 MirrorGap.newBuilder()
-                    .setKind(MirrorGapKind.MIRROR_GAP_KIND_BLOCKED)
+                    .setKind(
+                        delayed.contains(topic)
+                            ? MirrorGapKind.MIRROR_GAP_KIND_BEHIND
+                            : MirrorGapKind.MIRROR_GAP_KIND_BLOCKED)
                     .setTopic(topic)
                     .setNote(note)
                     .build()));
@@ -106,15 +133,61 @@ final class TopicRound {
               List<SourceTopic> topics =
                   select(stored, description.topics().values(), copiesConfigs);
               return context
-                  .await(source.configs(topics.stream().map(SourceTopic::name).toList()))
+                  .await(source.kind())
                   .thenCompose(
-                      configs ->
+                      kind -> read(mirror, kind, topics.stream().map(SourceTopic::name).toList()))
+                  .thenCompose(
+                      settings ->
                           Async.inTurn(
                               context.broker(),
                               topics,
-                              topic -> copy(mirror, topic, configs.get(topic.name()))));
+                              topic -> copy(mirror, topic, settings.get(topic.name()))));
             })
         .thenApply(ok -> this);
+  }
+
+  /** The settings of those topics that the source shows. */
+  private CompletableFuture<Map<String, Settings>> read(
+      Mirror mirror, MirrorSource.Kind kind, List<String> names) {
+    long batchBytesMax = context.parts().facts().maxBatchBytes(image);
+    if (kind == MirrorSource.Kind.OLD_ALMADIA) {
+      leaveOut(
+          "",
+          "labels, compression, dedup.window, retention.records, retention.group and schema checks do not follow from a source below feature level 4; set them here, or upgrade it");
+    }
+    if (kind == MirrorSource.Kind.ALMADIA && !names.isEmpty()) {
+      return context
+          .await(new SourceLists(source, Set.copyOf(names)).originals())
+          .thenApply(
+              all ->
+                  Maps.transformValues(
+                      all, one -> settingsOf(new CopiedSettings(mirror, one, batchBytesMax))));
+    }
+    return context
+        .await(source.configs(names))
+        .thenApply(all -> Maps.transformValues(all, one -> settingsOf(one, batchBytesMax)));
+  }
+
+  private static Settings settingsOf(CopiedSettings copied) {
+    return new Settings(copied.scope(), copied::applyTo, copied::leftOutOf);
+  }
+
+  private Settings settingsOf(MirrorSource.Configs configs, long batchBytesMax) {
+    return new Settings(
+        Scope.KAFKA,
+        topic -> source.withConfigs(topic, configs, batchBytesMax),
+        topic -> configs.differences());
+  }
+
+  private void leaveOut(String topic, String what) {
+    leftOut.add(MirrorCode.DIFFERS.gap(MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT, topic, what));
+    tell(topic, what);
+  }
+
+  private void tell(String topic, String what) {
+    differences.add(
+        MirrorCode.DIFFERS.note(
+            topic.isEmpty() ? what : "topic '" + SafeText.of(topic) + "': " + what));
   }
 
   /** The topics that need work. */
@@ -153,37 +226,75 @@ final class TopicRound {
         && SourceTopic.mismatch(here, topic) == null;
   }
 
-  private CompletableFuture<?> copy(
-      Mirror mirror, SourceTopic topic, MirrorSource.@Nullable Configs configs) {
+  private CompletableFuture<?> copy(Mirror mirror, SourceTopic topic, @Nullable Settings settings) {
     String name = topic.name();
     comparedTopics.add(name);
-    boolean isNew = image.topic(name) == null;
-    MirrorCode code = isNew ? MirrorCode.NOT_CREATED : MirrorCode.SETTINGS_NOT_COPIED;
-    if (configs == null) {
-      problems.put(
+    TopicImage before = image.topic(name);
+    if (!TopicNames.isValid(name)) {
+      return skip(
           name,
-          code.note(
-              "the source does not show its configs; the mirror needs the right DescribeConfigs"));
-      return CompletableFuture.completedFuture(image);
+          "a topic's name cannot begin with a dot here; copy it under another name with MirrorMaker, and leave it out with '!"
+              + SafeText.of(name)
+              + "'");
     }
-    configs
-        .differences()
-        .forEach(
-            text ->
-                differences.add(
-                    MirrorCode.DIFFERS.note("topic '" + SafeText.of(name) + "': " + text)));
-    CompletableFuture<MetadataImage> done =
-        isNew
-            ? Async.ifAccepted(creation(mirror, topic, configs), this::propose)
-            : change(mirror, topic, here -> growth(here, topic))
-                .thenCompose(grown -> change(mirror, topic, here -> update(here, configs)));
-    return Async.decided(done)
+    if (settings == null) {
+      return skip(
+          name, "the source does not show its configs; the mirror needs the right DescribeConfigs");
+    }
+    if (before != null
+        && mirror.getWhole()
+        && Scope.of(before) == Scope.WHOLE
+        && settings.scope != Scope.WHOLE) {
+      delayed.add(name);
+      return skip(name, "the source's broker does not show all settings; it may be starting");
+    }
+    Topic present = before == null ? Topic.getDefaultInstance() : Topics.toProto(before);
+    settings.leftOutOf.apply(present).forEach(what -> leaveOut(name, what));
+    if (before == null) {
+      return attempt(name, "", Async.ifAccepted(creation(mirror, topic, settings), this::propose));
+    }
+    List<String> changed =
+        TopicMirrors.differences(present, settings.copy.apply(present), settings.scope);
+    if (!changed.isEmpty()) {
+      tell(name, "the source's values replace these settings: " + String.join(", ", changed));
+    }
+    String notGrown =
+        "it has "
+            + present.getPartitions()
+            + " of the source's "
+            + topic.partitions().size()
+            + " partitions: ";
+    return attempt(name, notGrown, change(mirror, topic, here -> growth(here, topic)))
+        .thenCompose(
+            grown -> attempt(name, "", change(mirror, topic, here -> update(here, settings))));
+  }
+
+  /** A step that fails becomes the topic's problem, and the round goes on. */
+  private CompletableFuture<?> attempt(
+      String topic, String prefix, CompletableFuture<MetadataImage> step) {
+    return Async.decided(step)
         .thenAccept(
             outcome -> {
-              if (outcome.isRefused()) {
-                problems.put(name, code.note(outcome.error().message()));
+              if (outcome.isRefused() && !problems.containsKey(topic)) {
+                BrokerError error = outcome.error();
+                addProblem(topic, prefix + error.message());
+                if (Retryable.isForRepeatable(error)
+                    || error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH) {
+                  delayed.add(topic);
+                }
               }
             });
+  }
+
+  private CompletableFuture<?> skip(String topic, String why) {
+    addProblem(topic, why);
+    return CompletableFuture.completedFuture(image);
+  }
+
+  private void addProblem(String topic, String why) {
+    boolean isNew = image.topic(topic) == null;
+    problems.put(
+        topic, (isNew ? MirrorCode.NOT_CREATED : MirrorCode.SETTINGS_NOT_COPIED).note(why));
   }
 
   /** Proposes a command unless it changes nothing, or the topic no longer follows. */
@@ -199,13 +310,17 @@ final class TopicRound {
           boolean changes =
               command.hasUpdateTopic()
                   ? TopicMirrors.changesCopied(here, command.getUpdateTopic())
+                      || !command
+                          .getUpdateTopic()
+                          .getConfig()
+                          .getMirroredFrom()
+                          .equals(here.origin())
                   : command.getAddPartitions().getAssignmentsCount() > 0;
           return changes ? propose(command) : CompletableFuture.completedFuture(image);
         });
   }
 
-  private Decision<MetadataCommand> creation(
-      Mirror mirror, SourceTopic topic, MirrorSource.Configs configs) {
+  private Decision<MetadataCommand> creation(Mirror mirror, SourceTopic topic, Settings settings) {
     int factor =
         Math.min(context.parts().facts().defaultReplicationFactor(), image.brokers().size());
     Topic bare =
@@ -214,7 +329,7 @@ final class TopicRound {
             .setPartitions(topic.partitions().size())
             .setReplicationFactor(factor)
             .build();
-    var request = CreateTopicRequest.newBuilder().setTopic(withConfigs(bare, configs)).build();
+    var request = CreateTopicRequest.newBuilder().setTopic(settings.copy.apply(bare)).build();
     return TopicCommands.create(image, request, limits(), context.broker().wallMillis())
         .map(
             command -> {
@@ -224,7 +339,8 @@ final class TopicRound {
                   .getCreateTopicBuilder()
                   .getTopicBuilder()
                   .getConfigBuilder()
-                  .setMirroredFrom(MirrorSpecs.originOf(mirror, topic).setRevision(1));
+                  .setMirroredFrom(
+                      withScope(MirrorSpecs.originOf(mirror, topic).setRevision(1), settings));
               return mirrored.build();
             });
   }
@@ -238,15 +354,24 @@ final class TopicRound {
     return TopicCommands.grow(image, request.build(), limits(), context.broker().wallMillis());
   }
 
-  private Decision<MetadataCommand> update(TopicImage here, MirrorSource.Configs configs) {
+  private Decision<MetadataCommand> update(TopicImage here, Settings settings) {
     var request =
-        UpdateTopicRequest.newBuilder().setTopic(withConfigs(Topics.toProto(here), configs));
-    request.getUpdateMaskBuilder().addAllPaths(TopicMirrors.PATHS);
-    return TopicCommands.update(image, request.build(), context.broker().wallMillis());
+        UpdateTopicRequest.newBuilder().setTopic(settings.copy.apply(Topics.toProto(here)));
+    request.getUpdateMaskBuilder().addAllPaths(settings.scope.settings()).addPaths("labels");
+    return TopicCommands.update(image, request.build(), context.broker().wallMillis())
+        .map(
+            command -> {
+              MetadataCommand.Builder scoped = command.toBuilder();
+              scoped
+                  .getUpdateTopicBuilder()
+                  .getConfigBuilder()
+                  .setMirroredFrom(withScope(here.origin().toBuilder(), settings));
+              return scoped.build();
+            });
   }
 
-  private Topic withConfigs(Topic topic, MirrorSource.Configs configs) {
-    return source.withConfigs(topic, configs, context.parts().facts().maxBatchBytes(image));
+  private static MirrorOrigin.Builder withScope(MirrorOrigin.Builder origin, Settings settings) {
+    return settings.scope == Scope.WHOLE ? origin.setAllSettings(true) : origin.clearAllSettings();
   }
 
   private TopicCommands.CreateLimits limits() {

@@ -124,6 +124,7 @@ class MirrorsCommandTest {
         List.of(
             "topics alter fixed --partitions 2 --yes",
             "topics alter fixed --config retention.time=30d",
+            "topics alter fixed --config dedup.window=1m",
             "topics trim fixed/0 --before-offset 1 --yes",
             "mirrors delete fixed")) {
       assertThat(target.run(line))
@@ -133,13 +134,28 @@ class MirrorsCommandTest {
                   run.exitCode() == ExitCode.PRECONDITION && run.err().contains("TOPIC_MIRRORED"));
     }
 
-    target.out("topics alter fixed --config schema.value=id");
-    source.write("fixed", "k:unchecked");
-    target.catchUp("fixed");
-    assertThat(target.read("fixed --offset start")).containsExactly("0=a", "1=b", "2=unchecked");
+    target.out("topics alter fixed --config durability=buffered");
 
     target.out("mirrors delete fixed --delete-topics --yes");
     target.run("topics describe fixed").refuses(ExitCode.NOT_FOUND, "fixed");
+  }
+
+  @Test
+  void settingsFollowButCopiedRecordsAreNotChecked() {
+    source.out(
+        "topics create held --partitions 1 --label team=billing --label kafka.cleanup.policy=compact --config dedup.window=1m");
+    source.write("held", "k:unchecked");
+    source.out(
+        "topics alter held --yes --config schema.value=id --config retention.group=billing --config retention.group.max.bytes=1GiB");
+
+    target.mirror("held", source);
+
+    var original = source.client.admin().getTopic("held");
+    var copy = target.client.admin().getTopic("held");
+    assertThat(copy.getConfig().toBuilder().clearMirroredFrom().build())
+        .isEqualTo(original.getConfig());
+    assertThat(copy.getLabelsMap()).isEqualTo(original.getLabelsMap());
+    assertThat(target.read("held --offset start")).containsExactly("0=unchecked");
   }
 
   @Test
@@ -188,7 +204,8 @@ class MirrorsCommandTest {
     assertThat(
             target.out("mirrors create dry --dry-run --topics dry-*,typo --from " + source.kafka))
         .containsPattern("dry-new +following +3")
-        .contains("dry-taken: NAME_TAKEN", "NO_TOPICS: 'typo'", "do not follow: dry-jobs");
+        .contains("dry-taken: NAME_TAKEN", "NO_TOPICS: 'typo'", "mirrors copy-access")
+        .doesNotContain("do not follow: dry-jobs");
     target.run("mirrors describe dry").refuses(ExitCode.NOT_FOUND, "MIRROR_NOT_FOUND");
     target.run("topics describe dry-new").refuses(ExitCode.NOT_FOUND, "dry-new");
     target

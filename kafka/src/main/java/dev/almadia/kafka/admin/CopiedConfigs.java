@@ -2,6 +2,7 @@
 package dev.almadia.kafka.admin;
 
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.v1.Topic;
@@ -20,14 +21,22 @@ import org.jspecify.annotations.Nullable;
  * Chooses the configs that a mirrored topic takes from its source, and applies them. Any thread.
  */
 public final class CopiedConfigs {
+  /** Among the copied values: the source does not compact the topic, whatever its policy says. */
+  private static final String ONLY_LABELLED = "almadia.only.labelled";
+
+  private static final List<String> LAGS =
+      List.of(TopicConfigKeys.MIN_LAG_MS, TopicConfigKeys.MAX_LAG_MS);
+
   private CopiedConfigs() {}
 
   /**
    * Takes what is set on the topic, and those defaults of the source that would act differently
    * here.
+   *
+   * @param level the feature level of an Almadia source; negative for any other
    */
   public static MirrorSource.Configs of(
-      List<DescribeConfigsResourceResult> described, long batchBytesMax) {
+      List<DescribeConfigsResourceResult> described, long batchBytesMax, long level) {
     Map<String, String> values = new TreeMap<>();
     Set<String> leftOut = new TreeSet<>();
     for (DescribeConfigsResourceResult config : described) {
@@ -56,6 +65,22 @@ public final class CopiedConfigs {
               + batchBytesMax
               + ", and a batch above 10 MiB stops the copy");
     }
+    if (level >= 0
+        && TopicConfigKeys.valueOf(values, TopicConfigKeys.CLEANUP_POLICY).contains("compact")) {
+      // From 0.4.0 on, a lag that is not set shows Kafka's default only while compaction is off.
+      List<String> unset =
+          described.stream()
+              .filter(config -> config.configSource() != ConfigSource.TOPIC_CONFIG.id())
+              .map(DescribeConfigsResourceResult::name)
+              .filter(LAGS::contains)
+              .toList();
+      if (unset.isEmpty() || level < Feature.MIRRORS.level()) {
+        differences.add(
+            "it is compacted here, and the source does not show whether it compacts it too; check that with 'almadia topics describe'");
+      } else if (unset.stream().noneMatch(values::containsKey)) {
+        values.put(ONLY_LABELLED, "true");
+      }
+    }
     return new MirrorSource.Configs(values, differences);
   }
 
@@ -74,6 +99,11 @@ public final class CopiedConfigs {
     Map<String, String> wanted = mapping.overridesOf(topic);
     wanted.keySet().removeIf(TopicMirrors::isCopied);
     wanted.putAll(copied);
-    return mapping.withOverrides(topic, wanted, true);
+    if (wanted.remove(ONLY_LABELLED) == null) {
+      return mapping.withOverrides(topic, wanted, true);
+    }
+    Topic.Builder uncompacted = topic.toBuilder();
+    uncompacted.getConfigBuilder().clearCompaction();
+    return mapping.withOverrides(uncompacted.build(), wanted, false);
   }
 }

@@ -28,18 +28,33 @@ final class AlmadiaCalls {
   private static final Pattern CLUSTER_ID =
       Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
+  /** The level of a source that is not Almadia. */
+  private static final long NO_LEVEL = -1;
+
   private final SourceCalls calls;
 
-  // Set by the client's thread. Only OLD_ALMADIA can become another kind.
-  private volatile Kind known = Kind.OLD_ALMADIA;
+  // Set by the client's thread. Only an old Almadia is asked again.
+  private volatile long knownLevel;
 
   AlmadiaCalls(SourceCalls calls) {
     this.calls = calls;
   }
 
   CompletableFuture<Kind> kind() {
-    if (known != Kind.OLD_ALMADIA) {
-      return CompletableFuture.completedFuture(known);
+    return level().thenApply(AlmadiaCalls::kindOf);
+  }
+
+  private static Kind kindOf(long level) {
+    if (level == NO_LEVEL) {
+      return Kind.KAFKA;
+    }
+    return level < Feature.WHOLE_MIRRORS.level() ? Kind.OLD_ALMADIA : Kind.ALMADIA;
+  }
+
+  /** A feature level that the source has reached; negative unless it is Almadia. */
+  CompletableFuture<Long> level() {
+    if (kindOf(knownLevel) != Kind.OLD_ALMADIA) {
+      return CompletableFuture.completedFuture(knownLevel);
     }
     return SourceCalls.guarded(
         calls
@@ -49,20 +64,17 @@ final class AlmadiaCalls {
                     CLUSTER_ID.matcher(metadata.clusterId()).matches()
                         ? calls
                             .callAny(new ApiVersionsRequest.Builder(), ApiVersionsResponse.class)
-                            .thenApply(versions -> kindOf(versions.data()))
-                        : CompletableFuture.completedFuture(Kind.KAFKA))
-            .thenApply(found -> known = found));
+                            .thenApply(versions -> levelOf(versions.data()))
+                        : CompletableFuture.completedFuture(NO_LEVEL))
+            .thenApply(found -> knownLevel = found));
   }
 
   /** Every Kafka moves replicas between disks. Almadia announces its feature level as the epoch. */
-  static Kind kindOf(ApiVersionsResponseData versions) {
+  private static long levelOf(ApiVersionsResponseData versions) {
     requireAnswer(versions.errorCode());
-    if (versions.apiKeys().find(ApiKeys.ALTER_REPLICA_LOG_DIRS.id) != null) {
-      return Kind.KAFKA;
-    }
-    return versions.finalizedFeaturesEpoch() < Feature.WHOLE_MIRRORS.level()
-        ? Kind.OLD_ALMADIA
-        : Kind.ALMADIA;
+    return versions.apiKeys().find(ApiKeys.ALTER_REPLICA_LOG_DIRS.id) == null
+        ? Math.max(0, versions.finalizedFeaturesEpoch())
+        : NO_LEVEL;
   }
 
   <Q, R> CompletableFuture<Decision<R>> call(MethodDescriptor<Q, R> method, Q request) {

@@ -44,6 +44,8 @@ public final class KafkaSource implements MirrorSource {
 
   private final SourceCalls calls;
   private final AlmadiaCalls almadia;
+  private final SourceReads records;
+  private final boolean isWhole;
   private final BrokerConfig config;
 
   public KafkaSource(Mirror mirror, BrokerConfig config) {
@@ -55,6 +57,8 @@ public final class KafkaSource implements MirrorSource {
                 "almadia-" + config.brokerId() + "-mirror-" + mirror.getMirror(),
                 () -> ClientSettings.of(mirror, config.mirrorSources())));
     almadia = new AlmadiaCalls(calls);
+    records = new SourceReads(calls);
+    isWhole = mirror.getWhole();
   }
 
   @Override
@@ -110,17 +114,21 @@ public final class KafkaSource implements MirrorSource {
 
   @Override
   public CompletableFuture<List<Fetched>> fetch(List<Read> reads, int bytesMax, int waitMs) {
-    return SourceCalls.guarded(new SourceReads(calls).fetch(reads, bytesMax, waitMs));
+    return SourceCalls.guarded(records.fetch(reads, bytesMax, waitMs));
   }
 
   @Override
   public CompletableFuture<Map<SourcePartition, SourceRange>> ranges(
       List<SourcePartition> partitions) {
-    return new SourceReads(calls).ranges(partitions);
+    return records.ranges(partitions);
   }
 
   @Override
   public CompletableFuture<Map<String, Configs>> configs(List<String> topics) {
+    return almadia.level().thenCompose(level -> configs(topics, level));
+  }
+
+  private CompletableFuture<Map<String, Configs>> configs(List<String> topics, long level) {
     CompletableFuture<Map<String, Configs>> last =
         CompletableFuture.completedFuture(new HashMap<>());
     for (List<String> some : Lists.partition(topics, CONFIGS_AT_ONCE)) {
@@ -149,7 +157,8 @@ public final class KafkaSource implements MirrorSource {
                                             result.resourceName(),
                                             CopiedConfigs.of(
                                                 result.configs(),
-                                                config.limits().maxBatchBytes())));
+                                                config.limits().maxBatchBytes(),
+                                                level)));
                             return all;
                           }));
     }
@@ -168,7 +177,8 @@ public final class KafkaSource implements MirrorSource {
 
   @Override
   public CompletableFuture<List<MirrorNote>> differences() {
-    return SourceCalls.guarded(new SourceSurvey(calls, config).run());
+    return SourceCalls.guarded(
+        kind().thenCompose(kind -> new SourceSurvey(calls, config, kind, isWhole).run()));
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.almadia.broker.config.KafkaConfig;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.mirror.MirrorSource.Kind;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.v1.MirrorNote;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
  * Lists what a source has that a mirror does not copy, and its defaults that differ from this
  * broker's. Any thread.
  */
-record SourceSurvey(SourceCalls calls, BrokerConfig config) {
+record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean isWhole) {
   CompletableFuture<List<MirrorNote>> run() {
     return calls
         .metadata(List.of("_schemas"))
@@ -49,10 +50,7 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config) {
                                   MirrorCode.SOURCE_UNREACHABLE,
                                   "a broker that the source announces cannot be asked")));
               parts.add(
-                  orNote(
-                      acls(),
-                      MirrorCode.NOT_MIRRORED,
-                      "ACLs do not follow, and cannot be counted"));
+                  orNote(acls(), MirrorCode.NOT_MIRRORED, "the source's ACLs cannot be counted"));
               parts.add(
                   orNote(
                       defaults(metadata.brokers().iterator().next()),
@@ -65,17 +63,39 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config) {
                       all -> {
                         List<MirrorNote> notes = new ArrayList<>();
                         all.forEach(notes::addAll);
-                        if (hasSchemas) {
-                          notes.add(
-                              MirrorCode.NOT_MIRRORED.note(
-                                  "the source has a registry's topic _schemas; copy the registry with 'almadia schemas import'"));
-                        }
-                        notes.add(
-                            MirrorCode.NOT_MIRRORED.note(
-                                "users, quotas, schemas and the state of producers never follow"));
+                        notes.addAll(general(hasSchemas));
                         return notes;
                       });
             });
+  }
+
+  /** What holds for every source of this kind. */
+  private List<MirrorNote> general(boolean hasSchemaTopic) {
+    List<MirrorNote> notes = new ArrayList<>();
+    if (hasSchemaTopic) {
+      notes.add(
+          MirrorCode.NOT_MIRRORED.note(
+              "the source has a registry's topic _schemas; copy the registry with 'almadia schemas import'"));
+    } else if (kind != Kind.ALMADIA || !isWhole) {
+      notes.add(
+          MirrorCode.NOT_MIRRORED.note(
+              "schemas follow only in a whole mirror of Almadia at feature level 4; copy a registry with 'almadia schemas import'"));
+    }
+    notes.add(
+        MirrorCode.NOT_MIRRORED.note(
+            "ACLs, quotas and users do not follow by themselves; copy them with 'almadia mirrors copy-access'"));
+    notes.add(
+        MirrorCode.NOT_MIRRORED.note(
+            "producers' sequences and record ids do not follow, so a resend across the move is a duplicate"));
+    if (kind == Kind.KAFKA) {
+      notes.add(
+          MirrorCode.DIFFERS.note(
+              "max.message.bytes also limits a record before its compression here; if producers send larger records, raise it on the source"));
+      notes.add(
+          MirrorCode.DIFFERS.note(
+              "producers are refused here if their compression.zstd.level is above 19; records that the source has are copied"));
+    }
+    return notes;
   }
 
   private static CompletableFuture<List<MirrorNote>> orNote(
@@ -101,11 +121,15 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config) {
                       .map(ListedGroup::groupId)
                       .sorted()
                       .collect(Collectors.joining(", "));
-              return names.isEmpty()
+              return names.isEmpty() || (isWhole && kind != Kind.OLD_ALMADIA)
                   ? List.of()
                   : List.of(
                       MirrorCode.NOT_MIRRORED.note(
-                          "share groups and queue groups do not follow: " + SafeText.of(names)));
+                          (isWhole
+                                  ? "the source is below feature level 4"
+                                  : "this mirror is not whole")
+                              + ", so share groups and queue groups do not follow: "
+                              + SafeText.of(names)));
             });
   }
 
@@ -121,11 +145,7 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config) {
                   response.acls().stream().mapToLong(resource -> resource.acls().size()).sum();
               return count == 0
                   ? List.of()
-                  : List.of(
-                      MirrorCode.NOT_MIRRORED.note(
-                          "ACLs do not follow, and the source has "
-                              + count
-                              + "; create them here with kafka-acls"));
+                  : List.of(MirrorCode.NOT_MIRRORED.note("ACLs on the source: " + count));
             });
   }
 

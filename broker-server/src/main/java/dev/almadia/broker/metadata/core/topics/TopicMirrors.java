@@ -9,37 +9,73 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.UpdateTopic;
+import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 
 /**
  * Says which settings of a mirrored topic follow the source, and keeps clients from changing those.
  */
 public final class TopicMirrors {
-  /**
-   * Kafka's configs about replicas, tiering and schemas. They describe a cluster more than a topic.
-   */
+  /** Kafka's configs about replicas and tiering. They describe a cluster more than a topic. */
   private static final List<String> LOCAL_CONFIGS =
-      List.of("remote.", "local.", "confluent.", "min.insync.", "unclean.", "leader.", "follower.");
+      List.of("remote.", "local.", "min.insync.", "unclean.", "leader.", "follower.");
 
-  /** The fields of a topic that follow the source. */
-  public static final List<String> PATHS =
+  /** How much of a topic follows its source. Each scope includes the earlier ones. */
+  public enum Scope {
+    /** What Kafka's configs stand for. */
+    KAFKA,
+    /** All that affects results. It needs a whole mirror of Almadia. */
+    WHOLE;
+
+    public static Scope of(TopicImage topic) {
+      return topic.origin().getAllSettings() ? WHOLE : KAFKA;
+    }
+
+    /** Its settings, as paths in the mask of an update. */
+    public List<String> settings() {
+      return this == KAFKA
+          ? OF_KAFKA
+          : Stream.concat(OF_KAFKA.stream(), OF_ALMADIA.stream()).toList();
+    }
+
+    public boolean hasLabel(String key) {
+      String prefix = TopicLabels.KAFKA_PREFIX;
+      return key.startsWith(prefix) && !key.startsWith(prefix + SCHEMA_CONFIGS)
+          ? isCopied(key.substring(prefix.length()))
+          : this == WHOLE;
+    }
+  }
+
+  /** They follow only where the schemas do. */
+  private static final String SCHEMA_CONFIGS = "confluent.";
+
+  private static final List<String> OF_KAFKA =
       Stream.concat(
               Stream.of(
-                  "config.retention_time_ms",
-                  "config.retention_bytes",
-                  "config.max_batch_bytes",
-                  "labels"),
+                  "config.retention_time_ms", "config.retention_bytes", "config.max_batch_bytes"),
               TopicCompaction.PATHS.stream())
+          .toList();
+
+  private static final List<String> OF_ALMADIA =
+      Stream.concat(
+              Stream.of(
+                  "config.compression",
+                  "config.dedup_window_ms",
+                  "config.retention_records",
+                  "config.retention_group",
+                  "config.retention_group_max_bytes"),
+              TopicSchemas.PATHS.stream())
           .toList();
 
   private TopicMirrors() {}
 
   /** Whether this config of Kafka follows the source. */
   public static boolean isCopied(String config) {
-    return LOCAL_CONFIGS.stream().noneMatch(config::startsWith);
+    return !config.startsWith(SCHEMA_CONFIGS)
+        && LOCAL_CONFIGS.stream().noneMatch(config::startsWith);
   }
 
   /** Refuses an action, such as "be trimmed", while the topic is mirrored. */
@@ -65,21 +101,34 @@ public final class TopicMirrors {
   }
 
   public static boolean changesCopied(TopicImage topic, UpdateTopic update) {
-    return !copied(topic.config(), topic.labels())
-        .equals(copied(update.getConfig(), update.getLabelsMap()));
+    Topic after =
+        Topic.newBuilder()
+            .setConfig(update.getConfig())
+            .putAllLabels(update.getLabelsMap())
+            .build();
+    return !differences(Topics.toProto(topic), after, Scope.of(topic)).isEmpty();
   }
 
-  private static List<Object> copied(TopicConfig config, Map<String, String> labels) {
-    String prefix = TopicLabels.KAFKA_PREFIX;
-    return List.of(
-        config.getRetentionTimeMs(),
-        config.getRetentionBytes(),
-        config.getMaxBatchBytes(),
-        TopicCompaction.isOn(config),
-        config.getCompactionMinAgeMs(),
-        config.getCompactionMaxAgeMs(),
-        config.getCompactionDeletesMs(),
-        Maps.filterKeys(
-            labels, key -> key.startsWith(prefix) && isCopied(key.substring(prefix.length()))));
+  public static void copy(TopicConfig from, TopicConfig.Builder to, Scope scope) {
+    TopicConfigs.mergeNewer(to, from, scope.settings(), scope.settings());
+  }
+
+  /** The settings of a scope in which two topics differ, as the command line names them. */
+  public static List<String> differences(Topic one, Topic other, Scope scope) {
+    TopicConfig first = TopicConfigs.withDefaults(one.getConfig());
+    TopicConfig second = TopicConfigs.withDefaults(other.getConfig());
+    List<String> names = new ArrayList<>();
+    for (String path : scope.settings()) {
+      var field =
+          TopicConfig.getDescriptor().findFieldByName(path.substring(path.indexOf('.') + 1));
+      if (!first.getField(field).equals(second.getField(field))) {
+        names.add(field.getName().replace("_ms", "").replace('_', '.'));
+      }
+    }
+    if (!Maps.filterKeys(one.getLabelsMap(), scope::hasLabel)
+        .equals(Maps.filterKeys(other.getLabelsMap(), scope::hasLabel))) {
+      names.add("labels");
+    }
+    return names;
   }
 }

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.mirror.core;
+
+import com.google.common.collect.Maps;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
+import dev.almadia.broker.metadata.core.topics.TopicMirrors;
+import dev.almadia.broker.metadata.core.topics.TopicMirrors.Scope;
+import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.v1.Mirror;
+import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicConfig;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What a mirrored topic takes from its original on an Almadia source, and what it then lacks.
+ *
+ * @param batchBytesMax the limit of this cluster's brokers
+ */
+public record CopiedSettings(Mirror mirror, Topic original, long batchBytesMax) {
+  public Scope scope() {
+    return mirror.getWhole() ? Scope.WHOLE : Scope.KAFKA;
+  }
+
+  /** The topic with the original's settings and labels. Its local ones stay. */
+  public Topic applyTo(Topic here) {
+    return applyTo(here, scope());
+  }
+
+  private Topic applyTo(Topic here, Scope scope) {
+    TopicConfig.Builder config = here.getConfig().toBuilder();
+    TopicMirrors.copy(original.getConfig(), config, scope);
+    config.setMaxBatchBytes(Math.min(config.getMaxBatchBytes(), batchBytesMax));
+    return here.toBuilder()
+        .setConfig(config)
+        .clearLabels()
+        .putAllLabels(Maps.filterKeys(here.getLabelsMap(), key -> !scope.hasLabel(key)))
+        .putAllLabels(Maps.filterKeys(original.getLabelsMap(), scope::hasLabel))
+        .build();
+  }
+
+  /** What the original has, and the topic lacks even after {@link #applyTo}. */
+  public List<String> leftOutOf(Topic here) {
+    List<String> leftOut = new ArrayList<>();
+    List<String> local =
+        TopicMirrors.differences(applyTo(here), applyTo(here, Scope.WHOLE), Scope.WHOLE);
+    if (!local.isEmpty()) {
+      leftOut.add(
+          "these settings differ from the source's, and do not follow: "
+              + String.join(", ", local)
+              + "; at feature level 4, run: almadia mirrors alter "
+              + mirror.getMirror()
+              + " --whole");
+    }
+    TopicConfig there = original.getConfig();
+    if (there.getMaxBatchBytes() > batchBytesMax) {
+      leftOut.add(
+          "max.batch.bytes falls from "
+              + there.getMaxBatchBytes()
+              + " to "
+              + batchBytesMax
+              + "; raise the brokers' max-batch-bytes");
+    }
+    if (TopicTiering.isOn(there) && !TopicTiering.isOn(here.getConfig())) {
+      leftOut.add(
+          "tiering does not follow; without tiering=on, all records stay on the disks here");
+    }
+    if (TopicConfigs.isSynced(there) && !TopicConfigs.isSynced(here.getConfig())) {
+      leftOut.add("durability does not follow; it is synced on the source, and buffered here");
+    }
+    if (TopicConfigs.checkKnownSettings(there).isRefused()) {
+      leftOut.add("the source has settings of a later version; upgrade this cluster");
+    }
+    return leftOut;
+  }
+}
