@@ -55,7 +55,7 @@ final class QueueCopier implements Copier {
   private static final Set<ErrorReason> LASTING =
       Set.of(
           ErrorReason.ERROR_REASON_INVALID_ARGUMENT,
-          ErrorReason.ERROR_REASON_HTTP_ACCESS_DENIED,
+          ErrorReason.ERROR_REASON_ACCESS_DENIED,
           ErrorReason.ERROR_REASON_GROUP_LIMIT);
 
   private final MirrorContext context;

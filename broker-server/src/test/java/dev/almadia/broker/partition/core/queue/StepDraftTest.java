@@ -19,6 +19,7 @@ import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.HeldRow;
 import dev.almadia.internal.v1.ListLaneJobs;
 import dev.almadia.internal.v1.QueueChange;
+import dev.almadia.internal.v1.QueueOrigin;
 import dev.almadia.internal.v1.Release;
 import dev.almadia.internal.v1.StoredQueue;
 import dev.almadia.internal.v1.StoredQueueGroup;
@@ -58,6 +59,7 @@ class StepDraftTest {
   private final NavigableMap<Long, LeasedRecord> log = new TreeMap<>();
   private QueueLeader leader;
   private long nowMs = 1;
+  private final TopicConfig.Builder topicConfig = TopicConfig.newBuilder();
   private long startOffset;
   private long index;
 
@@ -181,6 +183,18 @@ class StepDraftTest {
 
     assertThat(offsetsAfter(1_001)).containsExactly(3L);
     assertThat(stats().getLost()).isEqualTo(3);
+  }
+
+  @Test
+  void aCopiedQueueCountsLossesOnlyFromItsPromotion() {
+    produce("a", "b", "c", "d");
+    topicConfig.getMirroredFromBuilder().setRevision(1);
+    startOffset = 2;
+    assertThat(stats().getLost()).isZero();
+
+    topicConfig.getMirroredFromBuilder().setPromoted(true);
+    startOffset = 3;
+    assertThat(stats().getLost()).isEqualTo(1);
   }
 
   @Test
@@ -495,12 +509,15 @@ class StepDraftTest {
     var queue =
         new QueueImage(
             StoredQueueGroup.newBuilder().setGroup("g").setConfig(config).build(),
-            StoredQueue.newBuilder().setId(7).build(),
+            StoredQueue.newBuilder()
+                .setId(7)
+                .setOrigin(QueueOrigin.newBuilder().setCopied(topicConfig.hasMirroredFrom()))
+                .build(),
             new TopicImage(
                 "t",
                 1,
                 1,
-                TopicConfig.getDefaultInstance(),
+                topicConfig.build(),
                 Map.of(),
                 List.of(partition),
                 1,
