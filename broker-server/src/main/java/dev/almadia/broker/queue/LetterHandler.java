@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.metadata.core.topics.QueueChecks;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;

@@ -14,6 +14,7 @@ import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.QueueChecks;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.PositionLookup;

@@ -7,6 +7,7 @@ import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.topics.QueueChecks;
 import dev.almadia.broker.partition.core.queue.QueueState;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.read.PartitionReads;

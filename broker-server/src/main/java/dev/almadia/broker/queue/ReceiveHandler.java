@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.topics.QueueChecks;
 import dev.almadia.broker.partition.core.queue.JobNotes;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
 import dev.almadia.broker.routing.Async;

@@ -12,6 +12,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.QueueChecks;
 import dev.almadia.broker.partition.core.queue.JobNotes;
 import dev.almadia.broker.partition.core.queue.LeaseToken;
 import dev.almadia.broker.partition.core.queue.StepDraft;

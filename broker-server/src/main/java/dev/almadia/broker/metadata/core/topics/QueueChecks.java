@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.queue;
+package dev.almadia.broker.metadata.core.topics;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -24,10 +24,10 @@ import java.util.concurrent.TimeUnit;
 
 /** Validates the requests of QueueService. Stateless. */
 public final class QueueChecks {
-  static final int TOPICS_MAX = 100;
+  public static final int TOPICS_MAX = 100;
 
   /** As for consumer groups. It keeps the group's command and description within one message. */
-  static final int PARTITIONS_MAX = 20_000;
+  public static final int PARTITIONS_MAX = 20_000;
 
   private static final int CONFIG_BYTES_MAX = 2_560;
   private static final int RECORDS_MAX = 1_000;
@@ -38,13 +38,13 @@ public final class QueueChecks {
 
   private QueueChecks() {}
 
-  static Decision<Ok> check(ReceiveRequest request) {
+  public static Decision<Ok> check(ReceiveRequest request) {
     return inRange("max_records", request.getMaxRecords(), 0, RECORDS_MAX)
         .then(ok -> inRange("max_bytes", request.getMaxBytes(), 0, Long.MAX_VALUE))
         .then(ok -> inRange("max_wait_ms", request.getMaxWaitMs(), 0, WAIT_MS_MAX));
   }
 
-  static Decision<Ok> check(SettleRequest request) {
+  public static Decision<Ok> check(SettleRequest request) {
     Decision<Ok> verdict = inRange("settlements", request.getSettlementsCount(), 1, RECORDS_MAX);
     for (int i = 0; i < request.getSettlementsCount() && !verdict.isRefused(); i++) {
       verdict = check(request.getSettlements(i), !request.getTransaction().isEmpty());
@@ -75,19 +75,19 @@ public final class QueueChecks {
         : inRange("delay_ms", settlement.getDelayMs(), 0, DELAY_MS_MAX);
   }
 
-  static Decision<Ok> check(RedriveRequest request) {
+  public static Decision<Ok> check(RedriveRequest request) {
     return inRange("offsets", request.getOffsetsCount(), 1, RECORDS_MAX)
         .then(
             ok -> inRange("offsets", Collections.min(request.getOffsetsList()), 0, Long.MAX_VALUE));
   }
 
-  static Decision<Ok> check(ListJobsRequest request) {
+  public static Decision<Ok> check(ListJobsRequest request) {
     return request.getState() == JobState.UNRECOGNIZED
         ? invalid("state", request.getStateValue(), "is not known to this version")
         : inRange("page_size", request.getPageSize(), 0, Long.MAX_VALUE);
   }
 
-  static Decision<Ok> check(ChangeJobRequest request) {
+  public static Decision<Ok> check(ChangeJobRequest request) {
     if (!request.hasPartition() || !request.hasOffset()) {
       return invalid("partition, offset", "", "must both be set, also if they are 0");
     }
@@ -134,7 +134,7 @@ public final class QueueChecks {
                     "use several groups"));
   }
 
-  static Decision<Ok> checkTopics(String group, int count) {
+  public static Decision<Ok> checkTopics(String group, int count) {
     return QueueErrors.checkLimit(group, "topics", count, TOPICS_MAX, "use several groups");
   }
 
@@ -147,7 +147,7 @@ public final class QueueChecks {
             max == Long.MAX_VALUE ? "must not be negative" : "must be from " + min + " to " + max);
   }
 
-  static Decision<Ok> invalid(String field, Object value, String rule) {
+  public static Decision<Ok> invalid(String field, Object value, String rule) {
     return Decision.refuse(Errors.invalid(field, String.valueOf(value), rule));
   }
 }
