@@ -780,6 +780,23 @@ tests:
               runbook: docs/alerts.md#mirror_lagging
       - {alertname: AlmadiaMirrorLagging, eval_time: 12m}
 
+  - name: a mirror has all records, and cannot copy its groups for a long time
+    interval: 1m
+    input_series:
+      - {series: 'almadia_mirror_lag_seconds{instance="1",mirror="old",topic="*"}', values: 0x22}
+      - {series: 'almadia_mirror_incomplete_seconds{instance="1",mirror="old",topic="*"}', values: 0+60x21 stale}
+    alert_rule_test:
+      - {alertname: AlmadiaMirrorLagging, eval_time: 20m}
+      - alertname: AlmadiaMirrorLagging
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: warning, mirror: old, topic: "*"}
+            exp_annotations:
+              summary: "Mirror old is over 5 minutes behind in *"
+              explain: MIRROR_LAGGING
+              runbook: docs/alerts.md#mirror_lagging
+      - {alertname: AlmadiaMirrorLagging, eval_time: 22m}
+
   - name: an incident is reported for ten minutes
     interval: 1m
     input_series:

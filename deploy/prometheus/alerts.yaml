@@ -365,7 +365,9 @@ groups:
           runbook: docs/alerts.md#mirror_stopped
 
       - alert: AlmadiaMirrorLagging
-        expr: max by (job, namespace, mirror, topic) (almadia_mirror_lag_seconds) > 300
+        expr: |
+          max by (job, namespace, mirror, topic) (almadia_mirror_lag_seconds) > 300
+          or max by (job, namespace, mirror, topic) (almadia_mirror_incomplete_seconds) > 15 * 60
         for: 5m
         labels: {severity: warning}
         annotations:

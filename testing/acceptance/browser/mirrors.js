@@ -15,7 +15,7 @@ const { runSteps } = require('./user');
 const callSource = (method, request) => call(method, request, settings.source.url);
 
 /** @param {User} user */
-const mirrorRow = (user, topic = 'orders') => user.main.locator('section tbody tr', { hasText: topic });
+const mirrorRow = (user, topic = 'orders') => user.main.locator('section tbody tr:has([data-title=State])', { hasText: topic });
 
 /** @type {Step} */
 async function staysQuietWithoutMirrors(user) {
@@ -38,6 +38,9 @@ async function describesTheMirror(user) {
   await user.sees('following', mirrorRow(user));
   await user.sees('1', mirrorRow(user).locator('[data-title=Groups]'));
   await user.sees('NAME_TAKEN', mirrorRow(user, 'taken'));
+  await user.sees('copy incomplete');
+  await user.sees('blocked', user.main.locator('tr:has([data-title=Kind])', { hasText: 'NAME_TAKEN' }));
+  await user.sees('ready', user.main.locator('tr:has([data-title=Move])', { hasText: 'billing' }));
   await user.sees('mirrored', user.row('orders'));
   assert.match((await shell(await user.main.locator('.command code').innerText())).stdout, /orders +following/i);
   await callSource('TopicService/DeleteTopic', { topic: 'empty' });

@@ -415,9 +415,9 @@ def wait_for_transaction(source: Cluster, target: Cluster) -> None:
     producer = open_transaction(source, TXN)
     source.commit(AHEAD, TXN, 0, stable + 20)
     demand_offset(target, AHEAD, TXN, 0, stable)
+    demand_read_only(target, TXN)
     almadia("mirrors", "promote", RUN, TXN, "--wait-at-most", "8s", code=6)
     same(stable, target.end(TXN), "the mirror's end during an open transaction")
-    demand_read_only(target, TXN)
     producer.commit_transaction(60)
     demand_offset(target, AHEAD, TXN, 0, stable + 20)
 

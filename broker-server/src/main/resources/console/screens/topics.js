@@ -98,10 +98,16 @@ function topicTable(page) {
 }
 
 /** @type {Record<string, Tone | undefined>} */
-const MIRROR_TONES = { following: 'good', stopped: 'bad', skipped: 'warn' };
+const MIRROR_TONES = { following: 'good', stopped: 'bad', skipped: 'warn', blocked: 'bad', behind: 'warn', ready: 'good', 'not copied': 'bad' };
 
 /** @param {Api.MirrorTopic} row */
 const stateOf = (row) => enumWords(row.state?.replace('MIRROR_', ''));
+
+/** @param {string} [value] a state of a topic or a group, or the kind of a gap */
+function stateBadge(value) {
+  const words = enumWords(value?.replace('MIRROR_', ''));
+  return badge(words, MIRROR_TONES[words]);
+}
 
 /** @param {Api.MirrorNote[]} [notes] */
 const noteList = (notes) => notes?.map((note) => div(code(note.code), small(revealInvisible(note.message ?? ''))));
@@ -110,21 +116,47 @@ const noteList = (notes) => notes?.map((note) => div(code(note.code), small(reve
 const mirrorTable = (rows) =>
   dataTable(rows, [
     ['Topic', (row) => (stateOf(row) === 'skipped' ? row.topic : linkTo('topics', row.topic))],
-    ['State', (row) => badge(stateOf(row), MIRROR_TONES[stateOf(row)])],
+    ['State', (row) => stateBadge(row.state)],
     ['Behind', (row) => (stateOf(row) === 'skipped' ? '–' : formatBound(row.lagRecords)), 'number'],
     ['By', (row) => (row.lagMs ? formatDuration(row.lagMs) : '–'), 'number'],
     ['Groups', (row) => formatCount(row.groups), 'number'],
     ['Notes', (row) => noteList(row.notes), 'wide'],
   ]);
 
+/** @param {Api.MirrorGap[]} rows */
+const gapTable = (rows) =>
+  dataTable(rows, [
+    ['Gap in', (row) => (row.topic ? revealInvisible(row.topic) : 'the whole mirror')],
+    ['Kind', (row) => stateBadge(row.kind)],
+    ['What is lacking', (row) => noteList(row.note && [row.note]), 'wide'],
+  ]);
+
+/** @param {Api.MirrorGroup[]} rows */
+const sourceGroupTable = (rows) =>
+  dataTable(rows, [
+    ['Group', (row) => inRow(revealInvisible(row.group ?? ''), row.queue && badge('queue'))],
+    ['Move', (row) => stateBadge(row.state)],
+    ['Topics', (row) => row.topics?.join(', ')],
+    ['Reason', (row) => small(revealInvisible(row.reason ?? '')), 'wide'],
+  ]);
+
+/** @param {Api.MirrorCompleteness} completeness */
+const copyVerdict = ({ complete, omitted = 0 }) =>
+  inRow(
+    complete ? badge('copy complete', 'good') : badge('copy incomplete', 'warn'),
+    omitted > 0 && small(`${formatCount(omitted)} more gaps and groups are not shown.`),
+  );
+
 /** @param {Api.Mirror} props */
 function MirrorCard({ mirror = '' }) {
   const query = useCall('MirrorService/DescribeMirror', { mirror });
   return card(
     { title: `Mirror ${mirror}` },
-    whenLoaded(query, ({ topics = [], notes }) => [
+    whenLoaded(query, ({ topics = [], notes, completeness, groups }) => [
       paged(`mirror-${mirror}`, topics, mirrorTable),
-      div({ class: 'stack padded' }, noteList(notes), commandBox(almadiaLine('mirrors describe', [mirror]))),
+      completeness?.gaps && paged(`gaps-${mirror}`, completeness.gaps, gapTable),
+      groups && paged(`groups-${mirror}`, groups, sourceGroupTable),
+      div({ class: 'stack padded' }, completeness ? copyVerdict(completeness) : noteList(notes), commandBox(almadiaLine('mirrors describe', [mirror]))),
     ]),
   );
 }

@@ -18,6 +18,9 @@ public enum MirrorCode {
   SOURCE_WRITTEN,
   OPEN_TRANSACTION,
   NOT_STORED,
+  RECORDS_NOT_COPIED,
+  START_MISSING,
+  NOT_SHOWN,
   RECORDS_MISSED,
   TOMBSTONES_AT_RISK,
   GROUPS_NOT_COPIED,
@@ -47,6 +50,11 @@ public enum MirrorCode {
 
   public boolean isOf(MirrorNote note) {
     return note.getCode().equals(name());
+  }
+
+  /** Whether the copy goes on, but may differ from the source for good. */
+  public static boolean isLoss(MirrorNote note) {
+    return RECORDS_MISSED.isOf(note) || TOMBSTONES_AT_RISK.isOf(note);
   }
 
   /** Whether waiting does not help. */

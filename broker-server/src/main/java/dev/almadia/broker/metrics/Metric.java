@@ -702,7 +702,14 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.mirror.stopped.partitions",
       "partitions",
-      "Led partitions whose copy needs a person; 1 on the metadata leader for a skipped topic",
+      "Led partitions whose copy needs a person; 1 on the metadata leader for any other gap that does, with the topic * if it concerns the whole mirror",
+      "mirror",
+      "topic"),
+  MIRROR_INCOMPLETE_SECONDS(
+      Kind.GAUGE,
+      "almadia.mirror.incomplete.seconds",
+      "seconds",
+      "On the metadata leader: how long the copy has lacked records, settings, groups or schemas; the topic * stands for the whole mirror",
       "mirror",
       "topic"),
   MIRROR_BYTES(

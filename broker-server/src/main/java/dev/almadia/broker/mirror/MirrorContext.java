@@ -6,10 +6,12 @@ import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.MirrorCode;
+import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.mirror.core.Completeness;
 import dev.almadia.broker.mirror.core.MirrorReports;
-import dev.almadia.broker.mirror.core.PromotionGate;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerMirrorServiceGrpc;
@@ -19,12 +21,16 @@ import dev.almadia.internal.v1.ReportMirrorResponse;
 import dev.almadia.v1.Mirror;
 import io.grpc.MethodDescriptor;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** What the parts of this package share, and their questions to all brokers. Timer thread only. */
 record MirrorContext(
@@ -106,25 +112,49 @@ record MirrorContext(
         timer(), () -> CompletableFuture.completedFuture(fetchers.report(request.getMirrorId())));
   }
 
-  /** Looks at some topics on both sides. The source's ranges are read last. */
-  CompletableFuture<PromotionGate.Facts> facts(Mirror mirror, List<TopicImage> topics) {
+  /**
+   * Looks at the named topics on both sides, or for no names at all. The source's ranges are read
+   * last. So a transaction that commits meanwhile shows in them, and the copy cannot be newer.
+   */
+  CompletableFuture<Completeness.Facts> facts(Mirror mirror, Set<String> names) {
     MirrorSource source = sources.of(mirror);
-    return reports(mirror)
-        .thenCompose(
-            reports ->
-                await(
-                    source
-                        .describe(topics.stream().map(TopicImage::name).toList())
-                        .thenCompose(
-                            found ->
-                                source
-                                    .ranges(
-                                        found.topics().values().stream()
-                                            .flatMap(topic -> topic.partitions().stream())
-                                            .toList())
-                                    .thenApply(
-                                        ranges ->
-                                            new PromotionGate.Facts(
-                                                found.topics(), ranges, reports)))));
+    Set<String> own =
+        image().topicsOfMirror(mirror.getMirrorId()).stream()
+            .map(TopicImage::name)
+            .filter(topic -> names.isEmpty() || names.contains(topic))
+            .collect(Collectors.toCollection(TreeSet::new));
+    var reports = reports(mirror);
+    var described = await(source.describe(names.isEmpty() ? null : own));
+    var open = await(source.kind().thenCompose(kind -> transactionsOf(source, kind, own)));
+    return CompletableFuture.allOf(reports, described, open)
+        .thenApply(
+            all ->
+                Maps.filterKeys(described.join().topics(), own::contains).values().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .toList())
+        .thenCompose(partitions -> await(source.ranges(partitions)))
+        .thenApply(
+            ranges ->
+                new Completeness.Facts(
+                    described.join().topics(), ranges, open.join(), reports.join(), null))
+        .exceptionally(
+            thrown ->
+                Completeness.Facts.unknown(
+                    MirrorErrors.noteOf(Async.errorOf(thrown), MirrorCode.SOURCE_UNREACHABLE)));
+  }
+
+  private static CompletableFuture<Map<String, String>> transactionsOf(
+      MirrorSource source, MirrorSource.Kind kind, Set<String> topics) {
+    if (kind == MirrorSource.Kind.OLD_ALMADIA) {
+      return CompletableFuture.completedFuture(Map.of("", "the source is below feature level 4"));
+    }
+    return Async.decided(source.openTransactions(topics))
+        .thenApply(
+            open ->
+                open.isRefused()
+                        && MirrorCode.SOURCE_REFUSED.isOf(
+                            MirrorErrors.noteOf(open.error(), MirrorCode.NOT_COMPARED))
+                    ? Map.of("", open.error().message())
+                    : open.value());
   }
 }

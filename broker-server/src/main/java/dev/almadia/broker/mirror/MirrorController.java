@@ -9,11 +9,11 @@ import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.routing.MetadataDuty;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 
 /**
  * Runs each mirror's {@link MirrorSync} while this broker leads the metadata. Timer thread only.
@@ -57,16 +57,9 @@ final class MirrorController implements MetadataDuty.Owner<MirrorController.Term
   }
 
   private void publish(Collection<MirrorSync> syncs) {
-    context
-        .fetchers()
-        .meters
-        .setSkipped(
-            syncs.stream()
-                .flatMap(
-                    sync ->
-                        sync.skipped().stream()
-                            .map(topic -> new MirrorMeters.Name(sync.name, topic.getTopic())))
-                .collect(Collectors.toSet()));
+    Map<MirrorMeters.Name, MirrorMeters.Lack> lacks = new LinkedHashMap<>();
+    syncs.forEach(sync -> lacks.putAll(sync.lacks()));
+    context.fetchers().meters.setLacks(lacks);
     context
         .parts()
         .load()

@@ -3,11 +3,14 @@ package dev.almadia.broker.mirror;
 
 import com.google.common.collect.Sets;
 import dev.almadia.broker.core.MirrorCode;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.mirror.core.MirrorGaps;
 import dev.almadia.broker.mirror.core.MirrorStatus;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.MirrorReport;
+import dev.almadia.v1.MirrorGap;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Collection;
@@ -20,7 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
-/** The metrics of the mirrored partitions that this broker leads, by topic. Timer thread only. */
+/**
+ * The metrics of the mirrored partitions that this broker leads, and on the metadata leader those
+ * of the gaps, by topic. Timer thread only.
+ */
 final class MirrorMeters {
   private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -28,12 +34,26 @@ final class MirrorMeters {
     static Name of(TopicImage topic) {
       return new Name(topic.origin().getMirror(), topic.name());
     }
+
+    static Name of(String mirror, MirrorGap gap) {
+      return new Name(mirror, gap.getTopic().isEmpty() ? "*" : SafeText.of(gap.getTopic()));
+    }
+  }
+
+  /** A topic's most serious gap, and since when it has had any. */
+  record Lack(MirrorGap gap, long sinceMs) {
+    /** It counts as one stopped partition, unless the partitions' leaders count it. */
+    boolean isStop() {
+      return MirrorGaps.isBlocked(gap)
+          && (gap.getTopic().isEmpty() || !MirrorCode.stops(gap.getNote()));
+    }
   }
 
   private final class Series {
     final AtomicLong lagRecords = new AtomicLong();
     final AtomicLong lagMs = new AtomicLong();
     final AtomicLong stopped = new AtomicLong();
+    final AtomicLong incompleteMs = new AtomicLong();
     final AtomicLong bytes = new AtomicLong();
     final List<Meter> meters;
 
@@ -48,13 +68,15 @@ final class MirrorMeters {
                   registry, lagMs, millis -> millis.get() / 1000.0, labels),
               Metric.MIRROR_STOPPED_PARTITIONS.register(
                   registry, stopped, AtomicLong::doubleValue, labels),
+              Metric.MIRROR_INCOMPLETE_SECONDS.register(
+                  registry, incompleteMs, millis -> millis.get() / 1000.0, labels),
               Metric.MIRROR_BYTES.register(registry, bytes, AtomicLong::doubleValue, labels));
     }
   }
 
   private final BrokerContext broker;
   private final Map<Name, Series> served = new HashMap<>();
-  private Set<Name> skipped = Set.of();
+  private Map<Name, Lack> lacks = Map.of();
   private long updatedNanos;
 
   MirrorMeters(BrokerContext broker) {
@@ -62,9 +84,8 @@ final class MirrorMeters {
     updatedNanos = broker.nanoTime();
   }
 
-  /** The metadata leader counts each skipped topic as one stopped partition. */
-  void setSkipped(Set<Name> topics) {
-    skipped = topics;
+  void setLacks(Map<Name, Lack> newest) {
+    lacks = newest;
   }
 
   void copied(TopicImage topic, long bytes) {
@@ -80,27 +101,27 @@ final class MirrorMeters {
         duties.stream()
             .filter(duty -> duty.topic().isMirrored())
             .collect(Collectors.groupingBy(duty -> Name.of(duty.topic())));
-    for (Name gone :
-        Sets.difference(served.keySet(), Sets.union(byName.keySet(), skipped)).immutableCopy()) {
+    Set<Name> names = Sets.union(byName.keySet(), lacks.keySet());
+    for (Name gone : Sets.difference(served.keySet(), names).immutableCopy()) {
       Objects.requireNonNull(served.remove(gone)).meters.forEach(broker.meters()::remove);
     }
-    skipped.forEach(name -> served.computeIfAbsent(name, Series::new).stopped.set(1));
-    byName.forEach(
-        (name, led) -> {
-          List<MirrorReport> reports = led.stream().map(MirrorDuty::report).toList();
-          long ageMs = MirrorStatus.ageMs(led.get(0).topic(), broker.wallMillis());
-          Series series = served.computeIfAbsent(name, Series::new);
-          series.lagRecords.set(
-              reports.stream()
-                  .mapToLong(report -> MirrorStatus.lagRecords(report.getState()))
-                  .sum());
-          series.lagMs.set(
-              reports.stream()
-                  .mapToLong(report -> report.hasLagMs() ? report.getLagMs() : ageMs)
-                  .max()
-                  .orElse(0));
-          series.stopped.set(
-              reports.stream().filter(report -> MirrorCode.stops(report.getNote())).count());
-        });
+    for (Name name : names) {
+      List<MirrorDuty> led = byName.getOrDefault(name, List.of());
+      List<MirrorReport> reports = led.stream().map(MirrorDuty::report).toList();
+      long ageMs = led.isEmpty() ? 0 : MirrorStatus.ageMs(led.get(0).topic(), broker.wallMillis());
+      Series series = served.computeIfAbsent(name, Series::new);
+      series.lagRecords.set(
+          reports.stream().mapToLong(report -> MirrorStatus.lagRecords(report.getState())).sum());
+      series.lagMs.set(
+          reports.stream()
+              .mapToLong(report -> report.hasLagMs() ? report.getLagMs() : ageMs)
+              .max()
+              .orElse(0));
+      Lack lack = lacks.get(name);
+      series.incompleteMs.set(lack == null ? 0 : Math.max(0, broker.wallMillis() - lack.sinceMs));
+      series.stopped.set(
+          reports.stream().filter(report -> MirrorCode.stops(report.getNote())).count()
+              + (lack != null && lack.isStop() ? 1 : 0));
+    }
   }
 }

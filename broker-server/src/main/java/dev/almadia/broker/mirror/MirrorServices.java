@@ -110,20 +110,19 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
                 MirrorServiceGrpc.getPromoteTopicsMethod(),
                 Forwarder.Effect.WRITE,
                 (request, call) ->
-                    new Promotion(
-                            context,
-                            controller.syncOf(request.getMirror()),
-                            request,
-                            call.context())
+                    new Promotion(context, controller.syncOf(request.getMirror()), request, call)
                         .start()))
         .addMethod(
             atLeader(
                 MirrorServiceGrpc.getDescribeMirrorMethod(),
                 Forwarder.Effect.READ,
                 (request, call) ->
-                    controller
-                        .syncOf(request.getMirror())
-                        .describe(request, context.broker().access().visibleTo(call.caller()))))
+                    new MirrorDescription(
+                            context,
+                            controller.syncOf(request.getMirror()),
+                            request,
+                            context.broker().access().visibleTo(call.caller()))
+                        .start()))
         .addMethod(
             MirrorServiceGrpc.getListMirrorsMethod(),
             Answers.unary(

@@ -1,42 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.mirror;
 
-import com.google.common.collect.Lists;
-import com.google.common.collect.Maps;
+import com.google.common.collect.LinkedListMultimap;
+import com.google.common.collect.ListMultimap;
 import dev.almadia.broker.cluster.core.health.MirrorFindings;
-import dev.almadia.broker.coordinator.GroupCalls;
-import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
-import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.topics.GroupNames;
+import dev.almadia.broker.mirror.core.Compared;
+import dev.almadia.broker.mirror.core.Completeness;
+import dev.almadia.broker.mirror.core.MirrorGaps;
 import dev.almadia.broker.mirror.core.MirrorReports;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.MirrorStatus;
-import dev.almadia.broker.mirror.core.OffsetRound;
-import dev.almadia.broker.mirror.core.SourceGroups;
-import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Turns;
-import dev.almadia.broker.security.Visibility;
-import dev.almadia.internal.v1.CopyOffsets;
-import dev.almadia.internal.v1.GroupRecord;
-import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.StoredMirror;
-import dev.almadia.v1.DescribeMirrorRequest;
-import dev.almadia.v1.DescribeMirrorResponse;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.Mirror;
+import dev.almadia.v1.MirrorGap;
+import dev.almadia.v1.MirrorGroup;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.MirrorTopicState;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -44,23 +36,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The metadata leader's work for one mirror in one term. Each round copies topics and the groups'
- * offsets, and watches the sources of promoted topics. The next leader needs none of its state.
- * Timer thread only.
+ * The metadata leader's work for one mirror in one term. Each round copies topics, groups, queues
+ * and schemas, and gathers what {@link Completeness} needs. The next leader needs none of its
+ * state. Timer thread only.
  */
 final class MirrorSync {
   private static final Logger LOG = LoggerFactory.getLogger(MirrorSync.class);
@@ -69,14 +58,20 @@ final class MirrorSync {
   /** Configs are copied in every so many rounds. */
   private static final int CONFIG_ROUNDS = 6;
 
-  private static final int GROUPS_AT_ONCE = 16;
+  /** An older look at the source proves nothing. */
+  private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private static final Completeness.Facts NO_FACTS =
+      Completeness.Facts.unknown(
+          MirrorCode.NOT_COMPARED.note("the copy has not been compared with the source lately"));
+  private static final Compared NOTHING = new Compared(Set.of(), List.of(), List.of());
 
   /** Each waiting promotion holds its call in memory. */
   private static final int JOBS_MAX = 10_000;
 
   private final MirrorContext context;
   final String name;
-  private final LongSupplier roundNumbers;
+  private final Map<MirrorCode, Copier> copiers = new EnumMap<>(MirrorCode.class);
 
   /** Rounds, creations and promotions take turns. */
   final Turns turns;
@@ -84,8 +79,16 @@ final class MirrorSync {
   private long nextRoundNanos;
   private long rounds;
   private SortedMap<String, MirrorNote> topicProblems = new TreeMap<>();
-  private @Nullable OffsetRound offsets;
-  private Set<String> sourceGroups = Set.of();
+  private Completeness.Facts facts = NO_FACTS;
+  private long factsNanos;
+
+  /** A round that has not begun, which all who ask for one share. */
+  private @Nullable CompletableFuture<Decision.Ok> fresh;
+
+  /** The latest result of each step. */
+  private final Map<MirrorCode, Compared> results = new EnumMap<>(MirrorCode.class);
+
+  private final ListMultimap<String, MirrorGroup> groupsByTopic = LinkedListMultimap.create();
 
   /** The failures of the latest round, by its step. */
   private final Map<MirrorCode, MirrorNote> failures = new EnumMap<>(MirrorCode.class);
@@ -94,11 +97,16 @@ final class MirrorSync {
   private final Map<Long, MirrorNote> written = new HashMap<>();
 
   private List<Finding> findings = List.of();
+  private Map<MirrorMeters.Name, MirrorMeters.Lack> lacks = Map.of();
 
   MirrorSync(MirrorContext context, String name, LongSupplier roundNumbers) {
     this.context = context;
     this.name = name;
-    this.roundNumbers = roundNumbers;
+    copiers.put(MirrorCode.GROUPS_NOT_COPIED, new GroupCopier(context, roundNumbers));
+    copiers.put(MirrorCode.QUEUES_NOT_COPIED, new QueueCopier(context));
+    copiers.put(MirrorCode.SCHEMAS_NOT_COPIED, new SchemaCopier(context));
+    copiers.keySet().forEach(code -> results.put(code, NOTHING));
+    results.put(MirrorCode.SETTINGS_NOT_COPIED, NOTHING);
     turns = new Turns("queue of a mirror", context.timer(), 1, JOBS_MAX);
     nextRoundNanos = context.broker().nanoTime();
   }
@@ -111,7 +119,7 @@ final class MirrorSync {
     return stored().getMirror();
   }
 
-  private List<TopicImage> topics() {
+  List<TopicImage> topics() {
     return context.image().topicsOfMirror(mirror().getMirrorId());
   }
 
@@ -119,37 +127,107 @@ final class MirrorSync {
     return findings;
   }
 
+  Map<MirrorMeters.Name, MirrorMeters.Lack> lacks() {
+    return lacks;
+  }
+
+  Set<MirrorNote> failures() {
+    return new LinkedHashSet<>(failures.values());
+  }
+
+  private Map<MirrorCode, Compared> compared() {
+    Map<MirrorCode, Compared> all = new EnumMap<>(results);
+    failures.forEach(
+        (code, why) ->
+            all.put(code, MirrorGaps.afterFailure(results.getOrDefault(code, NOTHING), why)));
+    return all;
+  }
+
+  List<MirrorGroup> groups() {
+    return compared().values().stream().flatMap(part -> part.groups().stream()).toList();
+  }
+
+  /** Judges by the latest round. */
+  Completeness latest() {
+    return latestWith(
+        facts.failure() != null || context.broker().nanoTime() - factsNanos < STALE_NANOS
+            ? facts
+            : NO_FACTS);
+  }
+
+  Completeness latestWith(Completeness.Facts newer) {
+    return new Completeness(stored(), topics(), newer, compared());
+  }
+
   /** Starts a round if one is due. */
   void tick() {
-    long nowNanos = context.broker().nanoTime();
-    if (turns.isIdle() && nowNanos - nextRoundNanos >= 0) {
-      nextRoundNanos = nowNanos + ROUND_NANOS;
-      boolean withConfigs = rounds++ % CONFIG_ROUNDS == 0;
-      step(
-          MirrorCode.SETTINGS_NOT_COPIED,
-          () -> copyTopics(topic -> withConfigs || topicProblems.containsKey(topic)));
-      step(MirrorCode.GROUPS_NOT_COPIED, this::copyOffsets);
-      step(MirrorCode.SOURCE_UNREACHABLE, this::watchPromoted);
-      step(MirrorCode.NOT_STORED, () -> context.reports(mirror()).thenApply(this::judge));
+    if (turns.isIdle() && context.broker().nanoTime() - nextRoundNanos >= 0) {
+      Async.detach(turns.run(() -> round(rounds++ % CONFIG_ROUNDS == 0)));
     }
   }
 
-  private <T> void step(MirrorCode code, Supplier<CompletableFuture<T>> work) {
-    Async.whenDone(
-        turns.run(work),
-        done -> failures.remove(code),
-        error -> {
-          if (failures.put(code, MirrorErrors.noteOf(error, code)) == null
-              && failures.size() == 1) {
-            LOG.warn("Mirror {}: {}", name, error.message());
-          }
-        });
+  /** Completes after a round that began after this call, and has read all configs. */
+  CompletableFuture<Decision.Ok> freshRound() {
+    if (fresh == null || fresh.isDone()) {
+      fresh =
+          turns.run(
+              () -> {
+                fresh = null;
+                return round(true);
+              });
+    }
+    return fresh.copy();
   }
 
-  CompletableFuture<TopicRound> copyTopics(Predicate<String> copiesConfigs) {
+  /** The copiers run side by side, so a source that is away costs their timeout once. */
+  private CompletableFuture<Decision.Ok> round(boolean withConfigs) {
+    nextRoundNanos = context.broker().nanoTime() + ROUND_NANOS;
+    return step(MirrorCode.SETTINGS_NOT_COPIED, () -> copyTopics(withConfigs))
+        .thenCompose(
+            ok ->
+                Async.all(
+                    copiers.entrySet().stream()
+                        .map(
+                            one ->
+                                step(one.getKey(), () -> one.getValue().copy(mirror(), topics())))
+                        .toList()))
+        .thenCompose(all -> context.facts(mirror(), Set.of()))
+        .thenCompose(
+            found -> {
+              facts = found;
+              factsNanos = context.broker().nanoTime();
+              watchPromoted();
+              return found.failure() == null
+                  ? CompletableFuture.completedFuture(found.reports())
+                  : context.reports(mirror());
+            })
+        .thenApply(this::judge);
+  }
+
+  private CompletableFuture<Decision.Ok> step(
+      MirrorCode code, Supplier<CompletableFuture<Compared>> work) {
+    return Async.decided(context.await(Async.startOn(context.timer(), work)))
+        .thenApply(
+            outcome -> {
+              if (!outcome.isRefused()) {
+                failures.remove(code);
+                results.put(code, outcome.value());
+              } else if (failures.put(code, MirrorErrors.noteOf(outcome.error(), code)) == null
+                  && failures.size() == 1) {
+                LOG.warn("Mirror {}: {}", name, outcome.error().message());
+              }
+              return Decision.Ok.OK;
+            });
+  }
+
+  private CompletableFuture<Compared> copyTopics(boolean withConfigs) {
+    MirrorCode code = MirrorCode.SETTINGS_NOT_COPIED;
+    Compared before =
+        withConfigs || failures.containsKey(code) ? NOTHING : results.getOrDefault(code, NOTHING);
     return new TopicRound(context, context.sources().of(mirror()), false)
-        .run(stored(), copiesConfigs)
-        .thenApply(this::remember);
+        .run(
+            stored(), topic -> !before.topics().contains(topic) || topicProblems.containsKey(topic))
+        .thenApply(round -> MirrorGaps.afterPartOf(before, remember(round).compared()));
   }
 
   /** Keeps a round's problems. Only the round that tried an adoption knows why it failed. */
@@ -165,160 +243,60 @@ final class MirrorSync {
     return round;
   }
 
-  /** Copies what it can, and then fails if some group was left out. */
-  CompletableFuture<OffsetRound> copyOffsets() {
-    Mirror mirror = mirror();
-    MirrorSource source = context.sources().of(mirror);
-    List<TopicImage> topics = topics().stream().filter(OffsetRound::follows).toList();
-    CopyOffsets template =
-        CopyOffsets.newBuilder()
-            .setRound(roundNumbers.getAsLong())
-            .setMetadataRevision(context.image().revision())
-            .build();
-    Set<String> names =
-        topics.stream().map(TopicImage::name).collect(Collectors.toCollection(TreeSet::new));
-    // The topics are identified after the offsets are read, so none belongs to a newer topic.
-    return context
-        .await(source.groups(names))
-        .thenCompose(
-            groups ->
-                context
-                    .await(source.describe(names))
-                    .thenCompose(
-                        found ->
-                            context
-                                .reports(mirror)
-                                .thenCompose(
-                                    reports -> {
-                                      List<TopicImage> same =
-                                          topics.stream()
-                                              .filter(
-                                                  topic ->
-                                                      SourceTopic.mismatch(
-                                                              topic,
-                                                              found.topics().get(topic.name()))
-                                                          == null)
-                                              .toList();
-                                      return copyGroups(
-                                          groups, new OffsetRound(same, reports, template));
-                                    })));
-  }
-
-  private CompletableFuture<OffsetRound> copyGroups(SourceGroups groups, OffsetRound round) {
-    List<String> problems =
-        new ArrayList<>(groups.problem().isEmpty() ? List.of() : List.of(groups.problem()));
-    Map<String, List<OffsetToCommit>> wanted =
-        new TreeMap<>(Maps.transformValues(groups.offsets(), round::wanted));
-    wanted.values().removeIf(List::isEmpty);
-    // A group that moves to another coordinator can be missing from the lists of both.
-    sourceGroups.stream()
-        .filter(group -> !groups.offsets().containsKey(group))
-        .findFirst()
-        .ifPresent(
-            group -> problems.add("the source no longer lists group '" + SafeText.of(group) + "'"));
-    sourceGroups = wanted.keySet();
-    Function<Map.Entry<String, List<OffsetToCommit>>, CompletableFuture<Void>> copy =
-        one ->
-            Async.decided(copyGroup(one.getKey(), one.getValue(), round))
-                .thenAccept(
-                    outcome -> {
-                      if (outcome.isRefused()) {
-                        problems.add(
-                            "group '"
-                                + SafeText.of(one.getKey())
-                                + "' cannot be copied: "
-                                + outcome.error().message());
-                      }
-                    });
-    return Async.inTurn(
-            context.broker(),
-            Lists.partition(List.copyOf(wanted.entrySet()), GROUPS_AT_ONCE),
-            some -> Async.all(some.stream().map(copy).toList()))
-        .thenApply(
-            ok -> {
-              offsets = round;
-              if (!problems.isEmpty()) {
-                throw MirrorErrors.ofSource(MirrorCode.GROUPS_NOT_COPIED.note(problems.get(0)));
-              }
-              return round;
-            });
-  }
-
-  private CompletableFuture<Decision.Ok> copyGroup(
-      String group, List<OffsetToCommit> wanted, OffsetRound round) {
-    GroupCalls calls = context.groups();
-    return Async.ifAccepted(
-            GroupNames.check("group", group), ok -> context.await(calls.read(group, null)))
-        .thenCompose(
-            read -> {
-              GroupRecord here =
-                  read.getGroupsCount() > 0
-                      ? read.getGroups(0)
-                      : GroupRecord.newBuilder().setGroup(group).build();
-              return Async.inTurn(
-                  context.broker(),
-                  round.commands(here, wanted),
-                  command ->
-                      context
-                          .await(calls.change(command, null))
-                          .thenAccept(
-                              result -> {
-                                if (result.hasFailure()) {
-                                  throw new BrokerException(Failures.errorOf(result.getFailure()));
-                                }
-                              }));
-            });
-  }
-
-  private CompletableFuture<Decision.Ok> watchPromoted() {
+  private void watchPromoted() {
     List<TopicImage> promoted = topics().stream().filter(topic -> !topic.isMirrored()).toList();
     written
         .keySet()
         .retainAll(promoted.stream().map(TopicImage::topicId).collect(Collectors.toSet()));
-    if (promoted.isEmpty()) {
-      return CompletableFuture.completedFuture(Decision.Ok.OK);
+    Completeness latest = latest();
+    for (TopicImage topic : promoted) {
+      for (MirrorGap gap : latest.ofLogs(topic, Completeness.Standard.RECENT)) {
+        if (written.put(topic.topicId(), gap.getNote()) == null) {
+          LOG.warn("Topic {} is promoted, but {}", topic.name(), gap.getNote().getMessage());
+        }
+      }
     }
-    return context
-        .facts(mirror(), promoted)
-        .thenApply(
-            facts -> {
-              for (TopicImage topic : promoted) {
-                SourceTopic source = facts.source().get(topic.name());
-                MirrorNote note =
-                    source == null
-                        ? null
-                        : MirrorStatus.written(topic, source, facts.reports(), facts.ranges());
-                if (note != null && written.put(topic.topicId(), note) == null) {
-                  LOG.warn("Topic {} is promoted, but {}", topic.name(), note.getMessage());
-                }
-              }
-              return Decision.Ok.OK;
-            });
   }
 
+  /** Turns the round's gaps into findings and metrics. */
   private Decision.Ok judge(MirrorReports reports) {
     long nowMs = context.broker().wallMillis();
-    Stream<Finding> ofSkipped =
-        skipped().stream().flatMap(topic -> MirrorFindings.of(name, topic, 0).stream());
-    Stream<Finding> ofMirrored =
-        topics().stream()
-            .flatMap(
-                topic ->
-                    MirrorFindings.of(
-                        name, statusOf(topic, reports, false), MirrorStatus.ageMs(topic, nowMs))
-                        .stream());
-    findings = Stream.concat(ofMirrored, ofSkipped).toList();
+    groupsByTopic.clear();
+    groups()
+        .forEach(group -> group.getTopicsList().forEach(topic -> groupsByTopic.put(topic, group)));
+    List<Finding> found = new ArrayList<>();
+    skipped().forEach(topic -> MirrorFindings.of(name, topic, 0).ifPresent(found::add));
+    for (TopicImage topic : topics()) {
+      MirrorFindings.of(
+              name, statusOf(topic, reports, group -> false), MirrorStatus.ageMs(topic, nowMs))
+          .ifPresent(found::add);
+      if (topic.isMirrored()
+          && !groupsByTopic.get(topic.name()).stream().allMatch(MirrorStatus::follows)) {
+        found.add(MirrorFindings.ofGroups(name, topic.name()));
+      }
+    }
+    Map<MirrorMeters.Name, MirrorMeters.Lack> lacking = new LinkedHashMap<>();
+    for (MirrorGap gap : latest().of(Set.of(), Completeness.Standard.RECENT).getGapsList()) {
+      var series = MirrorMeters.Name.of(name, gap);
+      MirrorMeters.Lack before = lacks.get(series);
+      long sinceMs = before == null ? nowMs : before.sinceMs();
+      if (MirrorGaps.counts(gap)) {
+        lacking.putIfAbsent(series, new MirrorMeters.Lack(gap, sinceMs));
+      }
+      MirrorFindings.of(name, gap, nowMs - sinceMs).ifPresent(found::add);
+    }
+    lacks = lacking;
+    findings = found;
     return Decision.Ok.OK;
   }
 
   /** A topic's state from these reports and from the latest round. */
-  MirrorTopic.Builder statusOf(TopicImage topic, MirrorReports reports, boolean namesGroups) {
+  MirrorTopic.Builder statusOf(
+      TopicImage topic, MirrorReports reports, Predicate<String> namesGroup) {
     MirrorTopic.Builder status = MirrorStatus.of(topic, reports, context.broker().wallMillis());
     Optional.ofNullable(topicProblems.get(topic.name())).ifPresent(status::addNotes);
     Optional.ofNullable(written.get(topic.topicId())).ifPresent(status::addNotes);
-    if (offsets != null) {
-      offsets.describe(status, namesGroups);
-    }
+    MirrorStatus.addGroups(status, groupsByTopic.get(topic.name()), namesGroup);
     return status;
   }
 
@@ -345,38 +323,5 @@ final class MirrorSync {
             .setState(MirrorTopicState.MIRROR_TOPIC_STATE_FOLLOWING)
             .build()
         : MirrorStatus.skipped(topic, why);
-  }
-
-  CompletableFuture<DescribeMirrorResponse> describe(
-      DescribeMirrorRequest request, Visibility visible) {
-    return context
-        .reports(mirror())
-        .thenApply(
-            reports -> {
-              SortedMap<String, MirrorTopic> all = new TreeMap<>();
-              skipped().forEach(topic -> all.put(topic.getTopic(), topic));
-              for (TopicImage topic : topics()) {
-                MirrorTopic.Builder status =
-                    statusOf(topic, reports, topic.isMirrored() && visible.seesAllTopics());
-                all.put(
-                    topic.name(),
-                    (request.getPartitions() ? status : status.clearPartitions()).build());
-              }
-              all.keySet().removeIf(topic -> !visible.seesTopic(topic));
-              for (String topic : request.getTopicsList()) {
-                if (!all.containsKey(topic)) {
-                  throw new BrokerException(MirrorSpecs.noSuchTopic(mirror(), topic));
-                }
-              }
-              if (request.getTopicsCount() > 0) {
-                all.keySet().retainAll(Set.copyOf(request.getTopicsList()));
-              }
-              return DescribeMirrorResponse.newBuilder()
-                  .setMirror(mirror())
-                  .addAllTopics(all.values())
-                  .addAllNotes(
-                      visible.seesAllTopics() ? new LinkedHashSet<>(failures.values()) : Set.of())
-                  .build();
-            });
   }
 }

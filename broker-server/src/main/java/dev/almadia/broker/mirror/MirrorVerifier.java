@@ -3,14 +3,18 @@ package dev.almadia.broker.mirror;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.mirror.core.Completeness;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.PageComparison;
+import dev.almadia.broker.mirror.core.SourcePartition;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.partition.core.mirror.Fetched;
+import dev.almadia.broker.partition.core.mirror.SourceRange;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
@@ -115,14 +119,40 @@ final class MirrorVerifier {
 
     private CompletableFuture<VerifyMirrorResponse.Builder> read(
         Partition partition, GroupView view, long end, @Nullable SourceTopic source) {
-      long from = Math.max(request.getFromOffset(), view.logStartOffset());
       MirrorNote mismatch = SourceTopic.mismatch(topic, source);
-      if (mismatch != null || from >= end) {
-        return mismatch != null ? differs(mismatch.getMessage()) : skipTo(end);
+      if (mismatch != null) {
+        return differs(mismatch.getMessage());
       }
-      var read =
-          new MirrorSource.Read(
-              Objects.requireNonNull(source).partition(request.getPartition()), from);
+      SourcePartition there = Objects.requireNonNull(source).partition(request.getPartition());
+      long start = view.logStartOffset();
+      // After the promotion, this cluster's own retention moves the start.
+      if (request.getFromOffset() >= start || !topic.isMirrored()) {
+        return fetch(partition, view, end, there);
+      }
+      return sources
+          .of(mirror)
+          .ranges(List.of(there))
+          .thenCompose(
+              ranges -> {
+                SourceRange range = ranges.get(there);
+                if (range == null) {
+                  throw MirrorErrors.ofSource(
+                      MirrorCode.SOURCE_UNREACHABLE.note(
+                          "the partition's leader on the source does not answer"));
+                }
+                return range.start() < start
+                    ? differs(Completeness.startsLater(range.start(), start))
+                    : fetch(partition, view, end, there);
+              });
+    }
+
+    private CompletableFuture<VerifyMirrorResponse.Builder> fetch(
+        Partition partition, GroupView view, long end, SourcePartition there) {
+      long from = Math.max(request.getFromOffset(), view.logStartOffset());
+      if (from >= end) {
+        return skipTo(end);
+      }
+      var read = new MirrorSource.Read(there, from);
       return sources
           .of(mirror)
           .fetch(List.of(read), PAGE_BYTES, 0)

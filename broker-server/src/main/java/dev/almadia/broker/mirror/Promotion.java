@@ -1,19 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.mirror;
 
-import dev.almadia.broker.cluster.MetadataChanges;
-import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.mirror.core.Completeness;
 import dev.almadia.broker.mirror.core.KeptCopies;
+import dev.almadia.broker.mirror.core.MirrorGaps;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
+import dev.almadia.broker.mirror.core.MirrorStatus;
 import dev.almadia.broker.mirror.core.PromotionGate;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.security.Visibility;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.codec.text.Quantities;
 import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.MirrorCompleteness;
+import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.MirrorOrigin;
 import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.MirrorTopicState;
@@ -21,15 +26,16 @@ import dev.almadia.v1.PromoteTopicsRequest;
 import dev.almadia.v1.PromoteTopicsResponse;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>The topics get a deadline. Until then their writers are told to retry.
- *   <li>It waits for the {@link PromotionGate}, copies configs and offsets, and asks the gate
+ *   <li>It waits until the source stands still and the logs are complete, runs a round, and judges
  *       again.
  *   <li>One command promotes all topics. A forced promotion begins here.
  *   <li>It waits until the partitions' leaders have switched their logs.
@@ -50,10 +56,33 @@ final class Promotion {
   /** Writers keep retrying while a last step that began in time ends. */
   private static final long LAST_STEP_MS = 30_000;
 
+  /** An election can make a copy look blocked. After this time, waiting is in vain. */
+  private static final long BLOCKED_MS = 10_000;
+
+  private static final int OBSTACLES_NAMED_MAX = 4;
+  private static final int WARNINGS_MAX = 100;
+
+  /**
+   * One look at both sides.
+   *
+   * @param unrest why the source is not quiet; null if it is
+   * @param hasSettled the source is quiet, and the logs lack nothing
+   */
+  private record Look(
+      List<TopicImage> topics,
+      MirrorCompleteness judged,
+      @Nullable String unrest,
+      boolean hasSettled) {
+    boolean isBlocked() {
+      return judged.getGapsList().stream().anyMatch(MirrorGaps::isBlocked);
+    }
+  }
+
   private final MirrorContext context;
   private final MirrorSync sync;
   private final PromoteTopicsRequest request;
   private final Context call;
+  private final Visibility visible;
   private final long waitMs;
   private final Deadline deadline;
 
@@ -62,13 +91,18 @@ final class Promotion {
 
   private final PromotionGate gate = new PromotionGate();
   private final CompletableFuture<PromoteTopicsResponse> done = new CompletableFuture<>();
+  private final List<String> warnings = new ArrayList<>();
+  private Deadline unblockBy;
 
   /** Throws if the request is wrong. */
-  Promotion(MirrorContext context, MirrorSync sync, PromoteTopicsRequest request, Context call) {
+  Promotion(
+      MirrorContext context, MirrorSync sync, PromoteTopicsRequest request, CallContext call) {
     this.context = context;
     this.sync = sync;
     this.request = request;
-    this.call = call;
+    this.call = call.context();
+    visible = context.broker().access().visibleTo(call.caller());
+    unblockBy = context.broker().deadlineAfter(BLOCKED_MS);
     waitMs = PromotionGate.waitMsOf(request).value();
     deadline = context.broker().deadlineAfter(waitMs);
     MetadataImage image = context.image();
@@ -80,8 +114,9 @@ final class Promotion {
   }
 
   CompletableFuture<PromoteTopicsResponse> start() {
-    long untilMs = context.broker().wallMillis() + waitMs + LAST_STEP_MS;
+    long untilMs = context.broker().wallMillis() + waitMs + LAST_STEP_MS + PromotionGate.GRACE_MS;
     if (request.getForce() || mirrored().isEmpty()) {
+      warnOf(sync.latest().of(names(), Completeness.Standard.RECENT));
       promote(topics());
     } else {
       then(
@@ -137,74 +172,90 @@ final class Promotion {
                     : CompletableFuture.failedFuture(thrown));
   }
 
+  private Set<String> names() {
+    return Set.copyOf(request.getTopicsList());
+  }
+
+  /** Groups, settings and schemas count only if they were copied after the logs had settled. */
   private void poll() {
     then(
-        () ->
-            Async.decided(
-                checkGate()
-                    .thenCompose(ok -> sync.turns.run(this::copyLast))
-                    .thenCompose(ok -> checkGate())),
-        ready -> {
-          if (!ready.isRefused() && !call.isCancelled()) {
-            promote(ready.value());
-          } else if (deadline.isExpired() || call.isCancelled()) {
-            BrokerError error =
-                MirrorErrors.notReady(
-                    request.getMirror(),
-                    ready.isRefused() ? ready.error().message() : "the call was cancelled");
+        this::look,
+        first -> {
+          if (first.hasSettled) {
             then(
-                () ->
-                    setOrigins(topics(), MirrorOrigin.Builder::clearPromotingUntilMs)
-                        .thenCompose(
-                            released -> new MetadataChanges(context.parts()).awaitPropagation()),
-                known -> done.completeExceptionally(new BrokerException(error)));
+                () -> sync.freshRound().thenCompose(ok -> look()),
+                last -> decide(last, last.hasSettled && last.judged.getComplete()));
           } else {
-            Async.schedule(context.broker(), this::poll, POLL_MS);
+            decide(first, false);
           }
         });
   }
 
-  /** Completes with the topics that have passed. */
-  private CompletableFuture<List<TopicImage>> checkGate() {
-    List<TopicImage> all = topics();
-    List<TopicImage> topics = mirrored();
+  private CompletableFuture<Look> look() {
     return context
-        .facts(sync.mirror(), topics)
+        .facts(sync.mirror(), names())
         .thenApply(
-            facts ->
-                refuseFor(
-                    gate.obstacle(
-                        topics, facts, TimeUnit.NANOSECONDS.toMillis(context.broker().nanoTime()))))
-        .thenApply(ok -> all);
+            facts -> {
+              Completeness copy = sync.latestWith(facts);
+              String unrest =
+                  gate.obstacle(
+                      mirrored(),
+                      facts,
+                      TimeUnit.NANOSECONDS.toMillis(context.broker().nanoTime()));
+              boolean hasLogs =
+                  mirrored().stream()
+                      .flatMap(topic -> copy.ofLogs(topic, Completeness.Standard.EXACT).stream())
+                      .noneMatch(MirrorGaps::counts);
+              return new Look(
+                  request.getAll() ? copy.topics() : topics(),
+                  copy.of(names(), Completeness.Standard.EXACT),
+                  unrest,
+                  unrest == null && hasLogs);
+            });
   }
 
-  private CompletableFuture<Decision.Ok> copyLast() {
-    Set<String> names =
-        mirrored().stream().map(TopicImage::name).collect(Collectors.toCollection(TreeSet::new));
-    return sync.copyTopics(names::contains)
-        .thenApply(
-            round ->
-                refuseFor(
-                    round.problems.entrySet().stream()
-                        .filter(one -> names.contains(one.getKey()))
-                        .map(one -> one.getKey() + ": " + one.getValue().getMessage())
-                        .findFirst()
-                        .orElse(null)))
-        .thenCompose(ok -> sync.copyOffsets())
-        .thenApply(
-            round ->
-                refuseFor(
-                    names.stream().allMatch(round::covers)
-                        ? null
-                        : "some offsets of groups are not copied yet"));
-  }
-
-  private static Decision.Ok refuseFor(@Nullable String obstacle) {
-    if (obstacle != null) {
-      throw new BrokerException(
-          BrokerError.of(ErrorReason.ERROR_REASON_MIRROR_NOT_READY, obstacle));
+  private void decide(Look look, boolean isReady) {
+    if (!look.isBlocked()) {
+      unblockBy = context.broker().deadlineAfter(BLOCKED_MS);
     }
-    return Decision.Ok.OK;
+    if (isReady && !call.isCancelled()) {
+      warnOf(look.judged);
+      promote(look.topics);
+    } else if (call.isCancelled() || deadline.isExpired() || unblockBy.isExpired()) {
+      giveUp(look);
+    } else {
+      Async.schedule(context.broker(), this::poll, POLL_MS);
+    }
+  }
+
+  private void giveUp(Look look) {
+    List<String> obstacles =
+        MirrorDescription.gapsOf(look.judged, visible).stream()
+            .filter(MirrorGaps::counts)
+            .map(MirrorGaps::sentenceOf)
+            .toList();
+    String why =
+        Stream.of(
+                MirrorStatus.listOf(obstacles, OBSTACLES_NAMED_MAX, ". "),
+                look.unrest,
+                "Producers that have moved here keep retrying until their delivery timeout, for 15 minutes at most")
+            .filter(text -> text != null && !text.isEmpty())
+            .collect(Collectors.joining(". "));
+    long untilMs = context.broker().wallMillis() + PromotionGate.GRACE_MS;
+    then(
+        () -> setOrigins(topics(), origin -> origin.setPromotingUntilMs(untilMs)),
+        image ->
+            done.completeExceptionally(
+                new BrokerException(MirrorErrors.notReady(request.getMirror(), why))));
+  }
+
+  /** Names what the promoted topics will lack. */
+  private void warnOf(MirrorCompleteness judged) {
+    List<MirrorGap> gaps = MirrorDescription.gapsOf(judged, visible);
+    gaps.stream().limit(WARNINGS_MAX).map(MirrorGaps::sentenceOf).forEach(warnings::add);
+    if (gaps.size() > WARNINGS_MAX) {
+      warnings.add("the copy has " + Quantities.count(gaps.size() - WARNINGS_MAX, "more gap"));
+    }
   }
 
   private void promote(List<TopicImage> topics) {
@@ -228,7 +279,7 @@ final class Promotion {
         reports -> {
           List<MirrorTopic> topics =
               newest(promoted).stream()
-                  .map(topic -> sync.statusOf(topic, reports, true).build())
+                  .map(topic -> sync.statusOf(topic, reports, visible::seesGroup).build())
                   .toList();
           if (until.isExpired()
               || topics.stream()
@@ -239,6 +290,7 @@ final class Promotion {
                     .addAllTopics(topics)
                     .addAllWarnings(TopicWarnings.ofPromotion(request.getForce()))
                     .addAllWarnings(KeptCopies.warnings(sync.mirror(), newest(promoted)))
+                    .addAllWarnings(warnings)
                     .addAllTopics(request.getAll() ? sync.skipped() : List.of())
                     .build());
           } else {

@@ -9,6 +9,8 @@ import dev.almadia.broker.partition.core.mirror.SourceRange;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.MirrorReport;
 import dev.almadia.internal.v1.MirrorState;
+import dev.almadia.v1.MirrorGroup;
+import dev.almadia.v1.MirrorGroupState;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.MirrorPartition;
 import dev.almadia.v1.MirrorTopic;
@@ -18,6 +20,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +30,14 @@ public final class MirrorStatus {
   /** The most partitions of a topic that one note names. */
   public static final int PARTITIONS_NAMED_MAX = 100;
 
+  private static final int GROUPS_NAMED_MAX = 5;
+
   private MirrorStatus() {}
+
+  public static boolean follows(MirrorGroup group) {
+    return group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_READY
+        || group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_WAITING;
+  }
 
   /** Joins the first items, and counts the others. */
   public static String listOf(Collection<String> items, int namedMax, String separator) {
@@ -95,9 +105,29 @@ public final class MirrorStatus {
       return status.setState(MirrorTopicState.MIRROR_TOPIC_STATE_STOPPED);
     }
     return status.setState(
-        nowMs < topic.origin().getPromotingUntilMs()
+        nowMs < topic.origin().getPromotingUntilMs() - PromotionGate.GRACE_MS
             ? MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTING
             : MirrorTopicState.MIRROR_TOPIC_STATE_FOLLOWING);
+  }
+
+  /** Counts a topic's consumer groups that follow, and names those that no longer do. */
+  public static void addGroups(
+      MirrorTopic.Builder status, List<MirrorGroup> groups, Predicate<String> isNamed) {
+    List<String> moved = new ArrayList<>();
+    for (MirrorGroup group : groups) {
+      if (follows(group)) {
+        status.setGroups(status.getGroups() + (group.getQueue() ? 0 : 1));
+      } else if (group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_MOVED
+          && isNamed.test(group.getGroup())) {
+        moved.add(SafeText.of(group.getGroup()));
+      }
+    }
+    if (!moved.isEmpty()) {
+      status.addNotes(
+          MirrorCode.GROUPS_NOT_COPIED.note(
+              "groups that have members or commits here keep their own offsets: "
+                  + listOf(moved, GROUPS_NAMED_MAX, ", ")));
+    }
   }
 
   private static MirrorPartition partitionOf(int number, MirrorState state) {
@@ -115,11 +145,17 @@ public final class MirrorStatus {
   }
 
   private static List<MirrorNote> notesOf(MirrorReport report) {
-    MirrorState state = report.getState();
     List<MirrorNote> notes = new ArrayList<>();
-    if (state.getOn() && !report.getNote().getCode().isEmpty()) {
+    if (report.getState().getOn() && !report.getNote().getCode().isEmpty()) {
       notes.add(report.getNote());
     }
+    notes.addAll(lossesOf(report));
+    return notes;
+  }
+
+  static List<MirrorNote> lossesOf(MirrorReport report) {
+    MirrorState state = report.getState();
+    List<MirrorNote> notes = new ArrayList<>();
     if (state.getMissedOffsets() > 0) {
       notes.add(
           MirrorCode.RECORDS_MISSED.note(

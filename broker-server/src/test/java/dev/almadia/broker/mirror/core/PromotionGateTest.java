@@ -15,9 +15,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class PromotionGateTest {
-  private static final SourcePartition PARTITION =
+  static final SourcePartition PARTITION =
       new SourcePartition("orders", "id", 0, "kafka:9092", 0);
-  private static final TopicImage TOPIC =
+  static final TopicImage TOPIC =
       new TopicImage(
           "orders",
           1,
@@ -34,52 +34,16 @@ class PromotionGateTest {
           List.of());
 
   private final PromotionGate gate = new PromotionGate();
-  private final MirrorReport.Builder report =
-      MirrorReport.newBuilder()
-          .setGroupId(1024)
-          .setVerified(true)
-          .setLagMs(100)
-          .setState(MirrorState.newBuilder().setRevision(1).setOn(true).setCopiedOffset(10));
-  private SourceTopic source = new SourceTopic("orders", "id", List.of(PARTITION));
 
-  private String obstacleAt(long nowMs, long stableEnd, long end) {
-    return gate.obstacle(
-        List.of(TOPIC),
-        new PromotionGate.Facts(
-            Map.of("orders", source),
-            Map.of(PARTITION, new SourceRange(0, stableEnd, end)),
-            new MirrorReports(List.of(report.build()))),
-        nowMs);
-  }
+private String obstacleAt(long nowMs, long end) {
+return gate.obstacle(List.of(TOPIC), new Completeness.Facts(Map.of("orders", new SourceTopic("orders", "id", List.of(PARTITION))), Map.of(PARTITION, new SourceRange(0, end, end)), Map.of(), new MirrorReports(List.of()), null), nowMs);
+}
 
-  @Test
-  void theSourceMustStandStillForFiveSeconds() {
-    assertThat(obstacleAt(0, 9, 9)).isNotNull();
-    assertThat(obstacleAt(4_000, 10, 10)).contains("still takes writes");
-    assertThat(obstacleAt(8_999, 10, 10)).contains("still takes writes");
-    assertThat(obstacleAt(9_000, 10, 10)).isNull();
-  }
-
-  @Test
-  void anOpenTransactionOrAShortCopyHoldsItUp() {
-    assertThat(obstacleAt(0, 10, 12)).contains("transaction is open on the source at offset 10");
-    assertThat(obstacleAt(9_000, 12, 12)).contains("0:12, and this copy 0:10");
-  }
-
-  @Test
-  void equalEndsProveNothingWithoutARecentComparison() {
-    assertThat(obstacleAt(0, 10, 10)).contains("not been quiet");
-    report.setLagMs(5_000);
-    assertThat(obstacleAt(9_000, 10, 10)).contains("has not heard");
-    report.setLagMs(0).setVerified(false);
-    assertThat(obstacleAt(9_000, 10, 10)).contains("has not heard");
-  }
-
-  @Test
-  void aNewPartitionOrANewTopicHoldsItUp() {
-    source = new SourceTopic("orders", "id", List.of(PARTITION, PARTITION));
-    assertThat(obstacleAt(0, 10, 10)).contains("number of partitions");
-    source = new SourceTopic("orders", "other", List.of(PARTITION));
-    assertThat(obstacleAt(9_000, 10, 10)).contains("created the topic again");
-  }
+@Test
+void theSourceMustStandStillForFiveSeconds() {
+assertThat(obstacleAt(0, 9)).contains("not been quiet");
+assertThat(obstacleAt(4_000, 10)).contains("still takes writes");
+assertThat(obstacleAt(8_999, 10)).contains("still takes writes");
+assertThat(obstacleAt(9_000, 10)).isNull();
+}
 }

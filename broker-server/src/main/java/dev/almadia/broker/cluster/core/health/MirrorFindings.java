@@ -2,22 +2,30 @@
 package dev.almadia.broker.cluster.core.health;
 
 import dev.almadia.broker.core.MirrorCode;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthResponse;
+import dev.almadia.v1.MirrorGap;
+import dev.almadia.v1.MirrorGapKind;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.MirrorTopicOrBuilder;
 import dev.almadia.v1.MirrorTopicState;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** The metadata leader's findings about mirrors. None makes the cluster unhealthy. */
 public final class MirrorFindings {
   private static final long LAG_MS_MAX = TimeUnit.MINUTES.toMillis(5);
+
+  /** A busy copy can be some seconds behind for a while, so gaps get more time than the lag. */
+  private static final long INCOMPLETE_MS_MAX = TimeUnit.MINUTES.toMillis(15);
 
   private MirrorFindings() {}
 
@@ -49,21 +57,59 @@ public final class MirrorFindings {
         : Optional.empty();
   }
 
+  /**
+   * The finding about a gap, if there is one. Only a gap of one topic is quoted, because others may
+   * name what the reader may not see.
+   *
+   * @param lastedMs how long its topic has been incomplete
+   */
+  public static Optional<Finding> of(String mirror, MirrorGap gap, long lastedMs) {
+    String topic = SafeText.of(gap.getTopic());
+    MirrorNote note = gap.getNote();
+    String what =
+        "is incomplete: "
+            + (topic.isEmpty() || !gap.getGroup().isEmpty() ? note.getCode() : note.getMessage());
+    if (gap.getKind() == MirrorGapKind.MIRROR_GAP_KIND_BLOCKED) {
+      return finding("MIRROR_STOPPED", mirror, topic, what);
+    }
+    if (MirrorCode.isLoss(note)) {
+      return finding("MIRROR_DIFFERS", mirror, topic, "may differ at " + note.getMessage());
+    }
+    return gap.getKind() == MirrorGapKind.MIRROR_GAP_KIND_BEHIND && lastedMs > INCOMPLETE_MS_MAX
+        ? finding("MIRROR_LAGGING", mirror, topic, what)
+        : Optional.empty();
+  }
+
+  /** The finding about a mirrored topic with a group that does not follow. */
+  public static Finding ofGroups(String mirror, String topic) {
+    return finding(
+            "MIRROR_GROUP_DETACHED", mirror, topic, "does not copy the position of every group")
+        .orElseThrow();
+  }
+
+  /** The topic is empty for the whole mirror. */
   private static Optional<Finding> finding(String code, String mirror, String topic, String what) {
     return Optional.of(
         Finding.newBuilder()
             .setCode(code)
-            .setResource("topics/" + topic)
-            .setMessage("the mirror of topic '" + topic + "' " + what)
-            .setHint("almadia mirrors describe " + mirror + " " + topic)
+            .setResource(topic.isEmpty() ? "cluster" : "topics/" + topic)
+            .setMessage(
+                (topic.isEmpty() ? "mirror '" + mirror : "the mirror of topic '" + topic)
+                    + "' "
+                    + what)
+            .setHint(("almadia mirrors describe " + mirror + " " + topic).strip())
             .build());
   }
 
-  /** Keeps the first findings of each code, and counts the others. */
+  /** Keeps the first findings of each code, one for each topic, and counts the others. */
   public static List<Finding> bounded(List<Finding> all) {
     FindingList found = new FindingList();
-    all.forEach(
-        one -> found.add(one.getCode(), one.getResource(), one.getMessage(), one.getHint()));
+    Set<List<String>> seen = new HashSet<>();
+    for (Finding one : all) {
+      if (seen.add(List.of(one.getCode(), one.getHint()))) {
+        found.add(one.getCode(), one.getResource(), one.getMessage(), one.getHint());
+      }
+    }
     return found.toList();
   }
 
