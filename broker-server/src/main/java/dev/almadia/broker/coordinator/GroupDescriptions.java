@@ -116,6 +116,12 @@ public final class GroupDescriptions {
     if (group.getPausedUntilMs() > nowMs && group.getPausedUntilMs() <= TIMESTAMP_MS_MAX) {
       answer.setPausedUntil(Topics.timestamp(group.getPausedUntilMs()));
     }
+    if (group.getConfig().hasSessionTimeoutMs()) {
+      answer.setKafkaSessionTimeoutMs(group.getConfig().getSessionTimeoutMs());
+    }
+    if (group.getConfig().hasHeartbeatIntervalMs()) {
+      answer.setKafkaHeartbeatIntervalMs(group.getConfig().getHeartbeatIntervalMs());
+    }
     for (MemberRecord member : group.getMembersList()) {
       String id = member.getJoin().getMemberId();
       answer.addMembers(member(member, stalled.contains(id), owned.getOrDefault(id, 0)));
@@ -177,6 +183,9 @@ public final class GroupDescriptions {
             .setReason(delivery.getReason());
     if (!one.getNextMemberId().equals(one.getMemberId())) {
       answer.setNextMemberId(one.getNextMemberId());
+    }
+    if (one.getCopiedRound() != 0) {
+      answer.setCopied(true);
     }
     if (one.hasCommittedOffset()) {
       answer

@@ -111,6 +111,11 @@ public interface MirrorSource extends AutoCloseable {
     return CompletableFuture.completedFuture(SourceQueues.ABSENT);
   }
 
+  /** Asks one group's coordinator. A group that does not exist has an empty list of offsets. */
+  default CompletableFuture<SourceGroups> group(String name, Set<String> topics) {
+    return groups(topics);
+  }
+
   /** What the source has that will not follow, or that differs from this broker's settings. */
   CompletableFuture<List<MirrorNote>> differences();
 

@@ -11,6 +11,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ClusterView;
@@ -225,7 +226,7 @@ public final class GroupApis {
                   : Errors.GROUP_AUTHORIZATION_FAILED));
     }
     return calls
-        .findCoordinator(isTransaction ? key : GroupGate.storedName(key))
+        .findCoordinator(isTransaction ? key : GroupNames.storedName(key))
         .thenApply(
             brokerId -> {
               Node node = cluster.node(brokerId);
@@ -358,7 +359,7 @@ public final class GroupApis {
         .thenApply(
             response -> {
               if (response.getError() == 0) {
-                context.auditChange("groups/" + GroupGate.storedName(group));
+                context.auditChange("groups/" + GroupNames.storedName(group));
               }
               return resultOf(group, (short) response.getError());
             });

@@ -49,11 +49,6 @@ public final class GroupGate {
   private static final int REPEATS_MAX = 8;
 
   /**
-   * Stands for Kafka's empty group id, so that operators can name, back up and delete that group.
-   */
-  private static final String UNNAMED = "__empty_group_id";
-
-  /**
    * The result of reading a group.
    *
    * @param group the default instance if there is an error
@@ -79,16 +74,6 @@ public final class GroupGate {
     return longIds.checkGroup(group);
   }
 
-  /** The name of a group id that may be empty, as in commits and in the calls of tools. */
-  static String storedName(String groupId) {
-    return groupId.isEmpty() ? UNNAMED : groupId;
-  }
-
-  /** The id by which Kafka's clients know a stored group. */
-  static String groupIdOf(String storedName) {
-    return storedName.equals(UNNAMED) ? "" : storedName;
-  }
-
   /** Sends a request that needs the permission on its group. */
   CompletableFuture<KafkaGroupResponse> send(
       RequestContext context, Permission permission, KafkaGroupRequest request) {
@@ -101,7 +86,10 @@ public final class GroupGate {
   CompletableFuture<KafkaGroupResponse> delete(RequestContext context, String group) {
     return context.allows(PERMISSION_GROUP_MANAGE, group)
         ? sendAllowed(
-            KafkaGroupRequest.newBuilder().setGroup(storedName(group)).setDeleteGroup(true).build())
+            KafkaGroupRequest.newBuilder()
+                .setGroup(GroupNames.storedName(group))
+                .setDeleteGroup(true)
+                .build())
         : CompletableFuture.completedFuture(refusal(Errors.GROUP_AUTHORIZATION_FAILED));
   }
 
@@ -140,7 +128,7 @@ public final class GroupGate {
       return CompletableFuture.completedFuture(new Found(Errors.GROUP_AUTHORIZATION_FAILED));
     }
     return calls
-        .describe(storedName(group))
+        .describe(GroupNames.storedName(group))
         .thenApply(
             found ->
                 found

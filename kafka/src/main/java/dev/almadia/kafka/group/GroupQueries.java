@@ -7,6 +7,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.JoinGroup;
@@ -101,7 +102,7 @@ final class GroupQueries {
     }
     boolean hasSessions = group.getMemberCount() > 0 && !group.hasKafka();
     return new ListedGroup()
-        .setGroupId(GroupGate.groupIdOf(group.getGroup()))
+        .setGroupId(GroupNames.groupIdOf(group.getGroup()))
         .setGroupType("classic")
         .setProtocolType(hasSessions ? KafkaGroup.CONSUMER : group.getKafka().getProtocolType())
         .setGroupState(

@@ -8,6 +8,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.KafkaOffset;
@@ -120,7 +121,7 @@ final class OffsetWrites {
     }
     var commit =
         MemberMessages.from(
-            GroupGate.storedName(request.groupId()),
+            GroupNames.storedName(request.groupId()),
             request.generationIdOrMemberEpoch(),
             request.memberId(),
             request.groupInstanceId());

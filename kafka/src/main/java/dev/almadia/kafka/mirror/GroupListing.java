@@ -2,26 +2,37 @@
 package dev.almadia.kafka.mirror;
 
 import com.google.common.collect.Lists;
+import com.google.common.net.HostAndPort;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.mirror.core.SourceGroups;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.OffsetToCommit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeGroupsRequest;
+import org.apache.kafka.common.requests.DescribeGroupsResponse;
+import org.apache.kafka.common.requests.FindCoordinatorRequest;
+import org.apache.kafka.common.requests.FindCoordinatorResponse;
 import org.apache.kafka.common.requests.ListGroupsRequest;
 import org.apache.kafka.common.requests.ListGroupsResponse;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
@@ -38,6 +49,8 @@ final class GroupListing {
   private final SourceCalls calls;
   private final Predicate<String> isWanted;
   private final SortedMap<String, List<OffsetToCommit>> offsets = new ConcurrentSkipListMap<>();
+  private final Set<String> running = new ConcurrentSkipListSet<>();
+  private final Map<String, String> unreadable = new ConcurrentSkipListMap<>();
   private final AtomicInteger count = new AtomicInteger();
   private final AtomicReference<String> problem = new AtomicReference<>("");
 
@@ -85,7 +98,28 @@ final class GroupListing {
                       .map(this::readBroker)
                       .toList());
             })
-        .thenApply(all -> new SourceGroups(offsets, Objects.requireNonNull(problem.get())));
+        .thenApply(all -> result());
+  }
+
+  /** Reads one group. While it moves to another coordinator, the lists of both can lack it. */
+  CompletableFuture<SourceGroups> find(String name) {
+    String id = GroupNames.groupIdOf(name);
+    return calls
+        .callAny(
+            new FindCoordinatorRequest.Builder(new FindCoordinatorRequestData().setKey(id)),
+            FindCoordinatorResponse.class)
+        .thenCompose(
+            response -> {
+              var found = response.coordinators().get(0);
+              return isAnswer(name, found.errorCode())
+                  ? readGroup(HostAndPort.fromParts(found.host(), found.port()).toString(), id)
+                  : CompletableFuture.<Void>completedFuture(null);
+            })
+        .thenApply(done -> result());
+  }
+
+  private SourceGroups result() {
+    return new SourceGroups(offsets, running, unreadable, Objects.requireNonNull(problem.get()));
   }
 
   private CompletableFuture<Void> readBroker(String address) {
@@ -103,7 +137,7 @@ final class GroupListing {
                                 done ->
                                     CompletableFuture.allOf(
                                         some.stream()
-                                            .map(group -> readGroup(address, group.groupId()))
+                                            .map(group -> readListed(address, group))
                                             .toArray(CompletableFuture<?>[]::new)));
                       }
                       return last;
@@ -113,6 +147,31 @@ final class GroupListing {
               problem.set(Async.errorOf(thrown).message());
               return null;
             });
+  }
+
+  /** The state is read first, so the offsets of a group that has stopped are its last ones. */
+  private CompletableFuture<Void> readListed(String address, ListedGroup group) {
+    return stateOf(address, group)
+        .thenCompose(
+            state -> {
+              if (!state.equals("Empty") && !state.equals("Dead")) {
+                running.add(GroupNames.storedName(group.groupId()));
+              }
+              return readGroup(address, group.groupId());
+            });
+  }
+
+  /** Lists have no states before Kafka 2.6. */
+  private CompletableFuture<String> stateOf(String address, ListedGroup group) {
+    return !group.groupState().isEmpty()
+        ? CompletableFuture.completedFuture(group.groupState())
+        : calls
+            .call(
+                address,
+                new DescribeGroupsRequest.Builder(
+                    new DescribeGroupsRequestData().setGroups(List.of(group.groupId()))),
+                DescribeGroupsResponse.class)
+            .thenApply(response -> response.data().groups().get(0).groupState());
   }
 
   private CompletableFuture<Void> readGroup(String address, String group) {
@@ -132,11 +191,12 @@ final class GroupListing {
             response -> {
               var answer = response.group(group);
               List<OffsetToCommit> found = new ArrayList<>();
-              noteError(group, answer.errorCode());
+              String name = GroupNames.storedName(group);
+              boolean isWhole = isAnswer(name, answer.errorCode());
               for (var topic :
                   answer.topics().stream().filter(one -> isWanted.test(one.name())).toList()) {
                 for (var partition : topic.partitions()) {
-                  noteError(group, partition.errorCode());
+                  isWhole &= isAnswer(name, partition.errorCode());
                   found.add(
                       OffsetToCommit.newBuilder()
                           .setSource(
@@ -155,20 +215,27 @@ final class GroupListing {
                             + OFFSETS_MAX
                             + " offsets in the mirror's topics"));
               }
-              if (answer.errorCode() == 0) {
-                offsets.put(group, found);
+              if (isWhole) {
+                offsets.put(name, found);
               }
             });
   }
 
-  private void noteError(String group, short code) {
+  /** Whether a code allows to use the answer. It notes any other. */
+  private boolean isAnswer(String group, short code) {
     Errors error = Errors.forCode(code);
-    if (error != Errors.NONE && error != Errors.GROUP_ID_NOT_FOUND) {
+    if (error == Errors.NONE || error == Errors.GROUP_ID_NOT_FOUND) {
+      return true;
+    }
+    if (error == Errors.GROUP_AUTHORIZATION_FAILED || error == Errors.INVALID_GROUP_ID) {
+      unreadable.put(group, error.name());
+    } else {
       problem.set(
           "the source does not show the offsets of group '"
               + SafeText.of(group)
               + "': "
               + error.name());
     }
+    return false;
   }
 }

@@ -176,6 +176,11 @@ public final class KafkaSource implements MirrorSource {
   }
 
   @Override
+  public CompletableFuture<SourceGroups> group(String name, Set<String> topics) {
+    return SourceCalls.guarded(new GroupListing(calls, topics::contains).find(name));
+  }
+
+  @Override
   public CompletableFuture<List<MirrorNote>> differences() {
     return SourceCalls.guarded(
         kind().thenCompose(kind -> new SourceSurvey(calls, config, kind, isWhole).run()));

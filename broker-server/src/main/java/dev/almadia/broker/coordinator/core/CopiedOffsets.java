@@ -5,6 +5,7 @@ import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.CopyOffsets;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PartitionRecord;
 
@@ -62,6 +63,19 @@ public final class CopiedOffsets {
                 .setCopiedRound(copy.getRound())
                 .build());
       }
+    }
+    for (GroupSource source : copy.getRemovedList()) {
+      long round = offsets.recordOf(source).getCopiedRound();
+      if (round != 0 && round <= copy.getRound()) {
+        group.replaceOffset(PartitionRecord.newBuilder().setSource(source).build(), index);
+      }
+    }
+    if (copy.hasSettings()) {
+      group.pause(copy.getSettings().getPausedUntilMs(), index);
+      group.configure(copy.getSettings().getConfig(), index);
+    }
+    if (copy.getRemovedCount() > 0 && group.isEmpty()) {
+      table.delete(group);
     }
     table.keepUnlessEmpty(group);
     return GroupResult.getDefaultInstance();

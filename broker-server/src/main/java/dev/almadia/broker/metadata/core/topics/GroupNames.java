@@ -18,7 +18,22 @@ public final class GroupNames {
    */
   public static final int BYTES_MAX = 1_024;
 
+  /**
+   * Stands for Kafka's empty group id, so that operators can name, back up and delete that group.
+   */
+  private static final String UNNAMED = "__empty_group_id";
+
   private GroupNames() {}
+
+  /** The name of a group id that may be empty, as in commits and in the calls of tools. */
+  public static String storedName(String groupId) {
+    return groupId.isEmpty() ? UNNAMED : groupId;
+  }
+
+  /** The id by which Kafka's clients know a stored group. */
+  public static String groupIdOf(String storedName) {
+    return storedName.equals(UNNAMED) ? "" : storedName;
+  }
 
   public static Decision<Ok> check(String field, String name) {
     return isValid(name)
