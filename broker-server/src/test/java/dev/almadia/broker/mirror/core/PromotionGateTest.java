@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.mirror.SourceRange;
-import dev.almadia.internal.v1.MirrorReport;
-import dev.almadia.internal.v1.MirrorState;
 import dev.almadia.v1.MirrorOrigin;
 import dev.almadia.v1.TopicConfig;
 import java.util.List;
@@ -15,8 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class PromotionGateTest {
-  static final SourcePartition PARTITION =
-      new SourcePartition("orders", "id", 0, "kafka:9092", 0);
+  static final SourcePartition PARTITION = new SourcePartition("orders", "id", 0, "kafka:9092", 0);
   static final TopicImage TOPIC =
       new TopicImage(
           "orders",
@@ -35,15 +32,23 @@ class PromotionGateTest {
 
   private final PromotionGate gate = new PromotionGate();
 
-private String obstacleAt(long nowMs, long end) {
-return gate.obstacle(List.of(TOPIC), new Completeness.Facts(Map.of("orders", new SourceTopic("orders", "id", List.of(PARTITION))), Map.of(PARTITION, new SourceRange(0, end, end)), Map.of(), new MirrorReports(List.of()), null), nowMs);
-}
+  private String obstacleAt(long nowMs, long end) {
+    return gate.obstacle(
+        List.of(TOPIC),
+        new Completeness.Facts(
+            Map.of("orders", new SourceTopic("orders", "id", List.of(PARTITION))),
+            Map.of(PARTITION, new SourceRange(0, end, end)),
+            Map.of(),
+            new MirrorReports(List.of()),
+            null),
+        nowMs);
+  }
 
-@Test
-void theSourceMustStandStillForFiveSeconds() {
-assertThat(obstacleAt(0, 9)).contains("not been quiet");
-assertThat(obstacleAt(4_000, 10)).contains("still takes writes");
-assertThat(obstacleAt(8_999, 10)).contains("still takes writes");
-assertThat(obstacleAt(9_000, 10)).isNull();
-}
+  @Test
+  void theSourceMustStandStillForFiveSeconds() {
+    assertThat(obstacleAt(0, 9)).contains("not been quiet");
+    assertThat(obstacleAt(4_000, 10)).contains("still takes writes");
+    assertThat(obstacleAt(8_999, 10)).contains("still takes writes");
+    assertThat(obstacleAt(9_000, 10)).isNull();
+  }
 }
