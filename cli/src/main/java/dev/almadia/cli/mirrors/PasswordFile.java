@@ -75,6 +75,9 @@ final class PasswordFile {
           number,
           "gives a user a second password");
     }
+    if (entries.isEmpty()) {
+      throw CliException.usage("the file of --passwords has no line USER=PASSWORD");
+    }
     return entries;
   }
 

@@ -10,6 +10,7 @@ import dev.almadia.v1.Binding;
 import dev.almadia.v1.PrincipalQuota;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -54,7 +55,12 @@ class AccessPlanTest {
   }
 
   private AccessPlan plan(String passwords, boolean prunes) {
-    return new AccessPlan(source, here, PasswordFile.parse(passwords), prunes, false);
+    return new AccessPlan(
+        source,
+        here,
+        passwords.isEmpty() ? Map.of() : PasswordFile.parse(passwords),
+        prunes,
+        false);
   }
 
   @Test

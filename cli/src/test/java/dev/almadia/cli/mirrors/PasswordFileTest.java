@@ -41,4 +41,9 @@ class PasswordFileTest {
           .hasMessageNotContaining("sesame");
     }
   }
+
+  @Test
+  void anEmptyFileIsRefused() {
+    assertThatThrownBy(() -> PasswordFile.parse("")).hasMessageContaining("has no line");
+  }
 }
