@@ -20,6 +20,7 @@ public enum MirrorCode {
   NOT_STORED,
   RECORDS_NOT_COPIED,
   START_MISSING,
+  WAS_COMPACTED,
   NOT_SHOWN,
   RECORDS_MISSED,
   TOMBSTONES_AT_RISK,
@@ -54,7 +55,7 @@ public enum MirrorCode {
 
   /** Whether the copy goes on, but may differ from the source for good. */
   public static boolean isLoss(MirrorNote note) {
-    return RECORDS_MISSED.isOf(note) || TOMBSTONES_AT_RISK.isOf(note);
+    return RECORDS_MISSED.isOf(note) || TOMBSTONES_AT_RISK.isOf(note) || WAS_COMPACTED.isOf(note);
   }
 
   /** Whether waiting does not help. */

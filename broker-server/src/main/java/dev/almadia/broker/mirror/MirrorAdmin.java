@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.mirror.core.Completeness;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.MirrorStatus;
 import dev.almadia.broker.mirror.core.SourceTopic;
@@ -206,14 +207,11 @@ final class MirrorAdmin {
     }
     var response =
         CreateMirrorResponse.newBuilder().setMirror(mirror).addAllTopics(topics.values());
-    for (String pattern : MirrorSpecs.selectors(mirror)) {
-      if (!topics.containsKey(pattern)
-          && topics.keySet().stream().noneMatch(topic -> MirrorSpecs.selects(pattern, topic))) {
-        response.addDifferences(
-            MirrorCode.NO_TOPICS.note(
-                "'" + pattern + "' selects none of the topics that the source shows now"));
-      }
-    }
+    Completeness.ofPatterns(
+            MirrorSpecs.find(round.image(), mirror.getMirror()).value(),
+            round.image().topicsOfMirror(mirror.getMirrorId()),
+            round.sourceTopics)
+        .forEach(gap -> response.addDifferences(gap.getNote()));
     return response.addAllDifferences(round.differences);
   }
 

@@ -38,7 +38,7 @@ record MirrorDescription(
     sync.skipped().forEach(topic -> all.put(topic.getTopic(), topic));
     for (TopicImage topic : sync.topics()) {
       MirrorTopic.Builder status =
-          sync.statusOf(topic, reports, group -> topic.isMirrored() && visible.seesGroup(group));
+          sync.statusOf(topic, reports, topic.isMirrored() && visible.seesGroup(""));
       all.put(topic.name(), (request.getPartitions() ? status : status.clearPartitions()).build());
     }
     all.keySet().removeIf(topic -> !visible.seesTopic(topic));

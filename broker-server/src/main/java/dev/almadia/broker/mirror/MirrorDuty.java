@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.partition.core.mirror.FetchPlan;
 import dev.almadia.broker.partition.core.mirror.MirrorEntry;
 import dev.almadia.broker.partition.core.mirror.RecordPrint;
@@ -295,6 +296,10 @@ final class MirrorDuty implements LeaderDuties.Duty {
             .setTerm(term)
             .setState(state)
             .setVerified(isVerified)
+            .setWasCompacted(
+                topic().isMirrored()
+                    && !TopicCompaction.isOn(topic().config())
+                    && partition.segments().list().thinnedBefore() > state.getStartOffset())
             .setNote(note);
     return (caughtUpMs == 0
             ? report

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.mirror;
 
-import com.google.common.collect.LinkedListMultimap;
-import com.google.common.collect.ListMultimap;
 import dev.almadia.broker.cluster.core.health.MirrorFindings;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorCode;
@@ -39,7 +37,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +68,7 @@ final class MirrorSync {
 
   private final MirrorContext context;
   final String name;
+  private final GroupCopier groupCopier;
   private final Map<MirrorCode, Copier> copiers = new EnumMap<>(MirrorCode.class);
 
   /** Rounds, creations and promotions take turns. */
@@ -88,8 +86,6 @@ final class MirrorSync {
   /** The latest result of each step. */
   private final Map<MirrorCode, Compared> results = new EnumMap<>(MirrorCode.class);
 
-  private final ListMultimap<String, MirrorGroup> groupsByTopic = LinkedListMultimap.create();
-
   /** The failures of the latest round, by its step. */
   private final Map<MirrorCode, MirrorNote> failures = new EnumMap<>(MirrorCode.class);
 
@@ -102,7 +98,8 @@ final class MirrorSync {
   MirrorSync(MirrorContext context, String name, LongSupplier roundNumbers) {
     this.context = context;
     this.name = name;
-    copiers.put(MirrorCode.GROUPS_NOT_COPIED, new GroupCopier(context, roundNumbers));
+    groupCopier = new GroupCopier(context, roundNumbers);
+    copiers.put(MirrorCode.GROUPS_NOT_COPIED, groupCopier);
     copiers.put(MirrorCode.QUEUES_NOT_COPIED, new QueueCopier(context));
     copiers.put(MirrorCode.SCHEMAS_NOT_COPIED, new SchemaCopier(context));
     copiers.keySet().forEach(code -> results.put(code, NOTHING));
@@ -261,17 +258,17 @@ final class MirrorSync {
   /** Turns the round's gaps into findings and metrics. */
   private Decision.Ok judge(MirrorReports reports) {
     long nowMs = context.broker().wallMillis();
-    groupsByTopic.clear();
-    groups()
-        .forEach(group -> group.getTopicsList().forEach(topic -> groupsByTopic.put(topic, group)));
+    Set<String> detached =
+        groups().stream()
+            .filter(group -> !MirrorStatus.follows(group))
+            .flatMap(group -> group.getTopicsList().stream())
+            .collect(Collectors.toSet());
     List<Finding> found = new ArrayList<>();
     skipped().forEach(topic -> MirrorFindings.of(name, topic, 0).ifPresent(found::add));
     for (TopicImage topic : topics()) {
-      MirrorFindings.of(
-              name, statusOf(topic, reports, group -> false), MirrorStatus.ageMs(topic, nowMs))
+      MirrorFindings.of(name, statusOf(topic, reports, false), MirrorStatus.ageMs(topic, nowMs))
           .ifPresent(found::add);
-      if (topic.isMirrored()
-          && !groupsByTopic.get(topic.name()).stream().allMatch(MirrorStatus::follows)) {
+      if (topic.isMirrored() && detached.contains(topic.name())) {
         found.add(MirrorFindings.ofGroups(name, topic.name()));
       }
     }
@@ -291,12 +288,11 @@ final class MirrorSync {
   }
 
   /** A topic's state from these reports and from the latest round. */
-  MirrorTopic.Builder statusOf(
-      TopicImage topic, MirrorReports reports, Predicate<String> namesGroup) {
+  MirrorTopic.Builder statusOf(TopicImage topic, MirrorReports reports, boolean namesGroups) {
     MirrorTopic.Builder status = MirrorStatus.of(topic, reports, context.broker().wallMillis());
     Optional.ofNullable(topicProblems.get(topic.name())).ifPresent(status::addNotes);
     Optional.ofNullable(written.get(topic.topicId())).ifPresent(status::addNotes);
-    MirrorStatus.addGroups(status, groupsByTopic.get(topic.name()), namesGroup);
+    groupCopier.describe(status, namesGroups);
     return status;
   }
 

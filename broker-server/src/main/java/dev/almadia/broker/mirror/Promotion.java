@@ -256,6 +256,11 @@ final class Promotion {
     if (gaps.size() > WARNINGS_MAX) {
       warnings.add("the copy has " + Quantities.count(gaps.size() - WARNINGS_MAX, "more gap"));
     }
+    if (request.getForce()
+        && mirrored().stream().anyMatch(topic -> topic.origin().getAllSettings())) {
+      warnings.add(
+          "a record whose schema was not copied yet cannot be decoded here; new schema ids leave a margin behind the copied ones");
+    }
   }
 
   private void promote(List<TopicImage> topics) {
@@ -279,7 +284,7 @@ final class Promotion {
         reports -> {
           List<MirrorTopic> topics =
               newest(promoted).stream()
-                  .map(topic -> sync.statusOf(topic, reports, visible::seesGroup).build())
+                  .map(topic -> sync.statusOf(topic, reports, visible.seesGroup("")).build())
                   .toList();
           if (until.isExpired()
               || topics.stream()

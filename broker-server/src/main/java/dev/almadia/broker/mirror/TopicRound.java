@@ -58,6 +58,9 @@ final class TopicRound {
   /** What a person should know before a move. */
   final List<MirrorNote> differences = new ArrayList<>();
 
+  /** The names that the source has shown. */
+  Set<String> sourceTopics = Set.of();
+
   /** The topics whose partitions and settings this round has compared. */
   private final Set<String> comparedTopics = new TreeSet<>();
 
@@ -130,6 +133,7 @@ final class TopicRound {
         .await(source.describe(null))
         .thenCompose(
             description -> {
+              sourceTopics = description.topics().keySet();
               List<SourceTopic> topics =
                   select(stored, description.topics().values(), copiesConfigs);
               return context

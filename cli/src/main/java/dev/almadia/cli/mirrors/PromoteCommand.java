@@ -14,9 +14,11 @@ import dev.almadia.v1.MirrorPartition;
 import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.PromoteTopicsRequest;
 import dev.almadia.v1.PromoteTopicsResponse;
+import dev.almadia.v1.VerifyMirrorResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -35,6 +37,9 @@ import picocli.CommandLine.Parameters;
       ""
     })
 final class PromoteCommand extends MirrorCommand {
+  /** With these notes, equal offsets do not prove equal records. */
+  private static final Set<String> DOUBTS = Set.of("TOMBSTONES_AT_RISK", "WAS_COMPACTED");
+
   @Parameters(index = "1..*", paramLabel = "TOPIC", description = "Names of topics")
   private List<String> topics = new ArrayList<>();
 
@@ -54,8 +59,9 @@ final class PromoteCommand extends MirrorCommand {
       names = "--wait-at-most",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "Then give up with exit code 6, and change nothing; from 6s to 1h (default 1m)")
-  private Duration limit = Duration.ofMinutes(1);
+      description =
+          "Then give up with exit code 6, and promote nothing; from 6s to 1h (default 10m)")
+  private Duration limit = Duration.ofMinutes(10);
 
   @Option(names = "--yes", description = "Do not ask")
   private boolean yes;
@@ -87,6 +93,9 @@ final class PromoteCommand extends MirrorCommand {
       for (MirrorTopic topic : describe(client, topics, false).getTopicsList()) {
         if (MirrorView.isPromoted(topic)) {
           console.say("'" + topic.getTopic() + "' was promoted before, and stays as it is");
+        } else if (!force
+            && topic.getNotesList().stream().anyMatch(note -> DOUBTS.contains(note.getCode()))) {
+          requireEqual(client, topic);
         }
       }
       if (!force) {
@@ -115,6 +124,30 @@ final class PromoteCommand extends MirrorCommand {
               : promoted.getWarningsList())
           .forEach(warning -> console.say(Errors.oneLine(warning)));
       return done.stream().allMatch(MirrorView::isPromoted) ? ExitCode.OK : ExitCode.PARTLY_DONE;
+    }
+  }
+
+  private void requireEqual(AlmadiaClient client, MirrorTopic topic) {
+    console.hint(
+        "comparing '" + topic.getTopic() + "' first, because compaction may have changed it");
+    for (int partition = 0; partition < topic.getPartitionCount(); partition++) {
+      VerifyMirrorResponse compared = client.mirrors().verify(name, topic.getTopic(), partition);
+      String where = "nothing was promoted: " + topic.getTopic() + "/" + partition + ": ";
+      if (!compared.getDifference().isEmpty()) {
+        throw new CliException(
+            ExitCode.UNAVAILABLE,
+            where
+                + Errors.oneLine(compared.getDifference())
+                + "; run: almadia mirrors alter "
+                + name
+                + " --copy-anew "
+                + topic.getTopic());
+      }
+      if (compared.getUndecidedRecords() > 0) {
+        throw new CliException(
+            ExitCode.UNAVAILABLE,
+            where + "it may keep deleted keys; try again when the mirror has caught up");
+      }
     }
   }
 

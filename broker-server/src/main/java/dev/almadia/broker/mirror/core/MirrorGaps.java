@@ -51,13 +51,16 @@ public final class MirrorGaps {
   }
 
   /**
-   * What is known after a comparison has failed. A failover must still learn what was lacking
+   * What is known after a comparison has failed. A failover must still learn what was left out
    * before, and no group is known to be ready.
    */
   public static Compared afterFailure(Compared before, MirrorNote why) {
     return new Compared(
         Set.of(),
-        Stream.concat(Stream.of(of("", why)), before.gaps().stream()).toList(),
+        Stream.concat(
+                Stream.of(of("", why)),
+                before.gaps().stream().filter(gap -> isBlocked(gap) || !counts(gap)))
+            .toList(),
         before.groups().stream()
             .map(
                 group ->

@@ -20,7 +20,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +28,6 @@ public final class MirrorStatus {
 
   /** The most partitions of a topic that one note names. */
   public static final int PARTITIONS_NAMED_MAX = 100;
-
-  private static final int GROUPS_NAMED_MAX = 5;
 
   private MirrorStatus() {}
 
@@ -110,26 +107,6 @@ public final class MirrorStatus {
             : MirrorTopicState.MIRROR_TOPIC_STATE_FOLLOWING);
   }
 
-  /** Counts a topic's consumer groups that follow, and names those that no longer do. */
-  public static void addGroups(
-      MirrorTopic.Builder status, List<MirrorGroup> groups, Predicate<String> isNamed) {
-    List<String> moved = new ArrayList<>();
-    for (MirrorGroup group : groups) {
-      if (follows(group)) {
-        status.setGroups(status.getGroups() + (group.getQueue() ? 0 : 1));
-      } else if (group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_MOVED
-          && isNamed.test(group.getGroup())) {
-        moved.add(SafeText.of(group.getGroup()));
-      }
-    }
-    if (!moved.isEmpty()) {
-      status.addNotes(
-          MirrorCode.GROUPS_NOT_COPIED.note(
-              "groups that have members or commits here keep their own offsets: "
-                  + listOf(moved, GROUPS_NAMED_MAX, ", ")));
-    }
-  }
-
   private static MirrorPartition partitionOf(int number, MirrorState state) {
     return MirrorPartition.newBuilder()
         .setPartition(number)
@@ -167,6 +144,11 @@ public final class MirrorStatus {
       notes.add(
           MirrorCode.TOMBSTONES_AT_RISK.note(
               "it lagged by more than delete.retention.ms; 'almadia mirrors verify' finds keys that should be gone"));
+    }
+    if (report.getWasCompacted()) {
+      notes.add(
+          MirrorCode.WAS_COMPACTED.note(
+              "it was compacted here, and the source's topic is not compacted; 'almadia mirrors verify' finds records that it lacks"));
     }
     return notes;
   }

@@ -156,8 +156,12 @@ public final class SegmentList {
    * keys.
    */
   public boolean mayRestoreWithoutKeys() {
-    return Math.max(compactedBefore(), compaction().getUnfinishedPassEnd())
-        > TieringRules.restoredEnd(this);
+    return thinnedBefore() > TieringRules.restoredEnd(this);
+  }
+
+  /** Compaction has removed no record from this offset on. */
+  public long thinnedBefore() {
+    return Math.max(compactedBefore(), compaction().getUnfinishedPassEnd());
   }
 
   /**
