@@ -8,20 +8,17 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.client.GroupAdmin;
 import dev.almadia.kafka.mirror.ClientSettings;
 import dev.almadia.kafka.mirror.KafkaTarget;
-import dev.almadia.v1.CommittedOffset;
 import dev.almadia.v1.DescribeMirrorResponse;
-import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.MirrorTopic;
+import dev.almadia.v1.MirrorTopicState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -33,16 +30,20 @@ import picocli.CommandLine.Parameters;
     name = "copy-back",
     description = {
       "Append promoted topics' new records to the source, at the same offsets.",
-      "Stop their clients, and name all topics of an application at once. It also sets the groups' offsets, and it resumes. If new offsets have a gap, it writes nothing and exits with 4."
+      "Stop their clients, and name all topics of an application at once. It also moves consumer groups and share groups forward there, even before a promotion, and it resumes. If new offsets have a gap, it writes nothing and exits with 4."
     },
     footer = {
+      "  almadia mirrors copy-back old --all --to kafka-1:9092",
       "  almadia mirrors copy-back old orders invoices --to kafka-1:9092",
       "  almadia mirrors copy-back old orders --to kafka-1:9092 --without-groups",
       ""
     })
 final class CopyBackCommand extends MirrorCommand {
-  @Parameters(index = "1..*", arity = "1..*", paramLabel = "TOPIC", description = "Names of topics")
+  @Parameters(index = "1..*", paramLabel = "TOPIC", description = "Names of topics")
   private List<String> topics = new ArrayList<>();
+
+  @Option(names = "--all", description = "All topics of the mirror")
+  private boolean all;
 
   @Option(
       names = "--to",
@@ -66,12 +67,22 @@ final class CopyBackCommand extends MirrorCommand {
 
   @Override
   public Integer call() {
+    if (all != topics.isEmpty()) {
+      throw CliException.usage("name the topics, or give --all");
+    }
     Map<String, String> config = readSettings();
     try (AlmadiaClient client = connect()) {
       DescribeMirrorResponse described = describe(client, topics, true);
       try (KafkaTarget kafka = KafkaTarget.open(described.getMirror(), servers, config)) {
         List<TopicReturn> planned = new ArrayList<>();
         for (MirrorTopic topic : described.getTopicsList()) {
+          if (all && !GroupReturn.isCopy(topic)) {
+            console.say(topic.getTopic() + " is left out: the mirror has skipped it");
+            continue;
+          }
+          if (topic.getState() == MirrorTopicState.MIRROR_TOPIC_STATE_FOLLOWING) {
+            continue; // Only its groups return.
+          }
           planned.add(new TopicReturn(client, kafka, topic));
           if ("LogAppendTime"
               .equals(
@@ -86,7 +97,11 @@ final class CopyBackCommand extends MirrorCommand {
                     + " has LogAppendTime, so Kafka gives its records new times");
           }
         }
-        return copy(kafka, planned, withoutGroups ? Map.of() : offsetsOfGroups(client));
+        return copy(
+            kafka,
+            planned,
+            withoutGroups ? List.of() : GroupReturn.of(client, described),
+            behind(client));
       } catch (IOException e) {
         throw new CliException(
             ExitCode.UNAVAILABLE,
@@ -103,75 +118,55 @@ final class CopyBackCommand extends MirrorCommand {
     }
   }
 
-  /**
-   * A group that also reads a topic which stays behind is left out, because its offsets belong
-   * together.
-   */
-  private Map<String, List<CommittedOffset>> offsetsOfGroups(AlmadiaClient client) {
-    Set<String> behind =
-        describe(client, List.of(), false).getTopicsList().stream()
-            .filter(MirrorView::isPromoted)
-            .map(MirrorTopic::getTopic)
-            .filter(topic -> !topics.contains(topic))
-            .collect(Collectors.toSet());
-    GroupAdmin groups = client.admin().groups();
-    Map<String, List<CommittedOffset>> offsets = new TreeMap<>();
-    for (String group :
-        topics.stream()
-            .flatMap(topic -> groups.reading(topic).stream())
-            .map(GroupSummary::getGroup)
-            .distinct()
-            .toList()) {
-      List<CommittedOffset> all =
-          groups.committed(group, List.of()).stream().filter(CommittedOffset::hasOffset).toList();
-      all.stream()
-          .map(one -> one.getSource().getTopic())
-          .filter(behind::contains)
-          .findFirst()
-          .ifPresentOrElse(
-              other -> sayKept(group, "also reads " + other + ", which is not named"),
-              () ->
-                  offsets.put(
-                      group,
-                      all.stream()
-                          .filter(one -> topics.contains(one.getSource().getTopic()))
-                          .toList()));
-    }
-    offsets.values().removeIf(List::isEmpty);
-    return offsets;
-  }
-
-  private void sayKept(String group, String why) {
-    console.say("group '" + Errors.oneLine(group) + "' keeps its offsets on Kafka: it " + why);
+  /** The promoted topics that are not named. */
+  private Set<String> behind(AlmadiaClient client) {
+    return describe(client, List.of(), false).getTopicsList().stream()
+        .filter(MirrorView::isPromoted)
+        .map(MirrorTopic::getTopic)
+        .filter(topic -> !all && !topics.contains(topic))
+        .collect(Collectors.toSet());
   }
 
   private int copy(
-      KafkaTarget kafka, List<TopicReturn> planned, Map<String, List<CommittedOffset>> offsets) {
-    List<String> groups = new ArrayList<>(offsets.keySet());
-    if (dry.dryRun) {
-      console.say("it would copy " + summary(planned, groups) + "; nothing was changed");
-      return ExitCode.OK;
-    }
+      KafkaTarget kafka, List<TopicReturn> planned, List<GroupReturn> groups, Set<String> behind) {
     try {
-      for (TopicReturn topic : planned) {
+      for (TopicReturn topic : dry.dryRun ? List.<TopicReturn>of() : planned) {
         topic.copy();
       }
-      for (Map.Entry<String, List<CommittedOffset>> group : offsets.entrySet()) {
-        if (!kafka.commit(group.getKey(), group.getValue())) {
-          groups.remove(group.getKey());
-          sayKept(group.getKey(), "has members there");
-        }
-      }
     } catch (IOException | AlmadiaException e) {
-      throw new CliException(
-          ExitCode.PARTLY_DONE,
-          "the copy is incomplete, and resumes when you run it again: "
-              + Errors.oneLine(String.valueOf(e.getMessage())));
+      throw incomplete(String.valueOf(e.getMessage()));
     }
-    console.say("copied " + summary(planned, groups));
+    List<String> moved = new ArrayList<>();
+    List<String> failures = new ArrayList<>();
+    for (GroupReturn group : groups) {
+      try {
+        if (group.maybeCopy(kafka, behind, dry.dryRun, console::say)) {
+          moved.add(group.name());
+        }
+      } catch (IOException e) {
+        failures.add("group '" + group.name() + "': " + e.getMessage());
+      }
+    }
+    if (dry.dryRun) {
+      failures.forEach(failure -> console.say("warning: " + Errors.oneLine(failure)));
+      console.say("it would copy " + summary(planned, moved) + "; nothing was changed");
+      return ExitCode.OK;
+    }
+    console.say("copied " + summary(planned, moved));
     console.say(
-        "the mirror reports these records as SOURCE_WRITTEN until you delete it or the topics here");
+        planned.isEmpty()
+            ? "a group that has returned follows again after 'almadia groups delete' here"
+            : "the mirror reports these records as SOURCE_WRITTEN until you delete it or the topics here");
+    if (!failures.isEmpty()) {
+      throw incomplete(String.join("; ", failures));
+    }
     return ExitCode.OK;
+  }
+
+  private static CliException incomplete(String why) {
+    return new CliException(
+        ExitCode.PARTLY_DONE,
+        "the copy is incomplete, and resumes when you run it again: " + Errors.oneLine(why));
   }
 
   private static String summary(List<TopicReturn> planned, List<String> groups) {

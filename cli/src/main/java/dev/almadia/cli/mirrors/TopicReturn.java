@@ -38,7 +38,10 @@ final class TopicReturn {
     this.kafka = kafka;
     topic = promoted.getTopic();
     if (!MirrorView.isPromoted(promoted)) {
-      throw refusal(" is " + MirrorView.state(promoted) + ", so it has no records of its own");
+      throw refusal(
+          " is "
+              + MirrorView.state(promoted)
+              + ", so its offsets may mean other records on Kafka; see 'almadia mirrors describe'");
     }
     List<ResolvedOffset> here = bounds();
     List<Long> there = kafka.ends(topic);

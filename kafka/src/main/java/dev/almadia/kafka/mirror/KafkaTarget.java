@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.mirror;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.codec.kafka.KafkaBatchWriter;
-import dev.almadia.v1.CommittedOffset;
+import dev.almadia.v1.GroupPartition;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.Record;
 import java.io.IOException;
@@ -19,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -26,6 +29,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -157,23 +161,67 @@ public final class KafkaTarget implements AutoCloseable {
     }
   }
 
+  /** The names of the share groups. Only a listing works with every version of Kafka. */
+  public List<String> shareGroups() throws IOException {
+    return call(() -> admin.listGroups().all().get()).stream()
+        .filter(group -> group.protocol().equals("share"))
+        .map(group -> group.groupId())
+        .toList();
+  }
+
+  /** A group's offsets in the partitions of the given ones, in their order; -1 for none. */
+  public List<Long> positions(String group, boolean isShared, List<GroupPartition> like)
+      throws IOException {
+    Map<TopicPartition, Long> found =
+        isShared
+            ? Maps.transformValues(
+                call(
+                    () ->
+                        admin
+                            .listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec()))
+                            .partitionsToOffsetInfo(group)
+                            .get()),
+                one -> one == null ? -1 : one.startOffset())
+            : Maps.transformValues(
+                call(
+                    () ->
+                        admin
+                            .listConsumerGroupOffsets(GroupNames.groupIdOf(group))
+                            .partitionsToOffsetAndMetadata()
+                            .get()),
+                one -> one == null ? -1 : one.offset());
+    return like.stream().map(one -> found.getOrDefault(placeOf(one), -1L)).toList();
+  }
+
   /** Sets a group's offsets. Returns false if the group has members there, and so keeps its own. */
-  public boolean commit(String group, List<CommittedOffset> offsets) throws IOException {
-    Map<TopicPartition, OffsetAndMetadata> all = new HashMap<>();
-    offsets.forEach(
-        one ->
-            all.put(
-                new TopicPartition(one.getSource().getTopic(), one.getSource().getPartition()),
-                new OffsetAndMetadata(one.getOffset(), one.getNote())));
+  public boolean commit(String group, boolean isShared, List<GroupPartition> offsets)
+      throws IOException {
+    Map<TopicPartition, GroupPartition> all = Maps.uniqueIndex(offsets, KafkaTarget::placeOf);
+    var done =
+        isShared
+            ? admin
+                .alterShareGroupOffsets(
+                    group, Maps.transformValues(all, GroupPartition::getCommittedOffset))
+                .all()
+            : admin
+                .alterConsumerGroupOffsets(
+                    GroupNames.groupIdOf(group),
+                    Maps.transformValues(
+                        all, one -> new OffsetAndMetadata(one.getCommittedOffset(), one.getNote())))
+                .all();
     try {
-      call(() -> admin.alterConsumerGroupOffsets(group, all).all().thenApply(done -> group).get());
-      return true;
+      return call(() -> done.thenApply(nothing -> true).get());
     } catch (IOException e) {
-      if (e.getCause() instanceof UnknownMemberIdException) {
+      if (e.getCause() instanceof UnknownMemberIdException
+          || e.getCause() instanceof GroupNotEmptyException) {
         return false;
       }
       throw e;
     }
+  }
+
+  private static TopicPartition placeOf(GroupPartition offset) {
+    return new TopicPartition(offset.getSource().getTopic(), offset.getSource().getPartition());
   }
 
   private static ProducerRecord<byte[], byte[]> convert(
