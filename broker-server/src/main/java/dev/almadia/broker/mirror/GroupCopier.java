@@ -56,6 +56,7 @@ final class GroupCopier implements Copier {
 
   private final MirrorContext context;
   private final LongSupplier roundNumbers;
+  private final NoteCopier notes;
 
   /** The groups that may have offsets to remove. They are read even if the source lists none. */
   private final Set<String> watched = new TreeSet<>();
@@ -67,11 +68,12 @@ final class GroupCopier implements Copier {
   GroupCopier(MirrorContext context, LongSupplier roundNumbers) {
     this.context = context;
     this.roundNumbers = roundNumbers;
+    notes = new NoteCopier(context, roundNumbers);
   }
 
   @Override
   public CompletableFuture<Compared> copy(Mirror mirror, List<TopicImage> topics) {
-    return new Run(mirror, topics.stream().filter(OffsetRound::follows).toList()).start();
+    return new Run(mirror, topics.stream().filter(OffsetRound::follows).toList()).start(topics);
   }
 
   /** As {@link OffsetRound#describe}, for the latest round. */
@@ -112,10 +114,16 @@ final class GroupCopier implements Copier {
           .forEach(topic -> adoptedMs.put(topic.topicId(), topic.origin().getAdoptedMs()));
     }
 
-    CompletableFuture<Compared> start() {
+    CompletableFuture<Compared> start(List<TopicImage> all) {
       return context
           .await(source.kind())
           .thenAccept(found -> kind = found)
+          .thenCompose(
+              done ->
+                  kind == MirrorSource.Kind.ALMADIA && !adoptedMs.isEmpty()
+                      ? notes.copy(mirror, all)
+                      : CompletableFuture.completedFuture(List.<MirrorGap>of()))
+          .thenAccept(gaps::addAll)
           .thenCompose(done -> search())
           .thenCompose(done -> context.await(source.groups(names)))
           .thenCompose(this::readAll)

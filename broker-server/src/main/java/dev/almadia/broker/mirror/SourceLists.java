@@ -109,7 +109,7 @@ record SourceLists(MirrorSource source, Set<String> topics) {
    *
    * @param take uses a page, and returns the token of the next one
    */
-  private record Pages<Q, R>(
+  record Pages<Q, R>(
       MethodDescriptor<Q, R> method, Function<String, Q> requestOf, Function<R, String> take) {
     CompletableFuture<Decision.Ok> read(MirrorSource source, String token, int number) {
       return source

@@ -58,6 +58,7 @@ public final class CarriedCalls {
           TopicServiceGrpc.getGetTopicMethod(),
           TopicServiceGrpc.getListPartitionsMethod(),
           TopicServiceGrpc.getListTopicsMethod(),
+          TransactionServiceGrpc.getListProducerNotesMethod(),
           TransactionServiceGrpc.getListTransactionsMethod());
 
   /** Kafka numbers its own tags from 0. Other releases use these, so they must never change. */

@@ -7,6 +7,7 @@ import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.internal.v1.CopyOffsets;
 import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
@@ -19,6 +20,7 @@ import dev.almadia.internal.v1.TransactionalIdsState;
 import dev.almadia.internal.v1.TransactionalProducer;
 import dev.almadia.internal.v1.TransactionsState;
 import dev.almadia.raft.core.Entry;
+import dev.almadia.v1.ProducerNote;
 import dev.almadia.v1.TransactionState;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,6 +80,7 @@ public final class TransactionTable {
         || command.hasClose()
         || command.hasDelivered()
         || command.hasTakeOver()
+        || command.getCopy().hasProducer()
         || command.hasKafkaTransaction();
   }
 
@@ -101,6 +104,9 @@ public final class TransactionTable {
           .getAbortIdsList()
           .forEach(id -> kafka.fence(TransactionId.of(id), entry, outcomes.closedUntilMs()));
       announceMarkers();
+    } else if (command.hasCopy()) {
+      outcomes.advance(command.getTimeMs());
+      return copyNote(command.getCopy(), command.getTimeMs());
     } else if (command.hasTakeOver()) {
       outcomes.advance(command.getTimeMs());
       return takeOver(command.getTakeOver(), command.getTimeMs());
@@ -150,6 +156,7 @@ public final class TransactionTable {
         (name, producer) ->
             producer.toBuilder()
                 .setUsedMs(command.getTimeMs())
+                .clearCopiedRound()
                 .setNote(commit.getNote().isEmpty() ? producer.getNote() : commit.getNote())
                 .build());
     List<DecisionPart> parts = new ArrayList<>(commit.getPartsCount());
@@ -210,9 +217,49 @@ public final class TransactionTable {
             .setProducerId(name)
             .setEpoch((isNew ? forgottenEpoch : before.getEpoch()) + 1)
             .setUsedMs(timeMs)
+            .clearCopiedRound()
             .build();
     producers.put(name, now);
     return GroupResult.newBuilder().setProducer(now).build();
+  }
+
+  /**
+   * Takes a note from another cluster, unless this one's is newer. It answers with the one that
+   * counts.
+   */
+  private GroupResult copyNote(CopyOffsets copy, long timeMs) {
+    TransactionalProducer there = copy.getProducer();
+    String name = there.getProducerId();
+    TransactionalProducer here = producers.get(name);
+    if (here == null
+        || (here.getCopiedRound() == 0
+            ? here.getUsedMs() < Math.min(there.getUsedMs(), copy.getProducerAdoptedMs())
+            : here.getCopiedRound() <= copy.getRound())) {
+      GroupResult fenced = takeOver(name, timeMs);
+      if (fenced.hasFailure()) {
+        return fenced;
+      }
+      producers.put(
+          name,
+          there.toBuilder()
+              .setEpoch(fenced.getProducer().getEpoch())
+              .setCopiedRound(copy.getRound())
+              .build());
+    }
+    return GroupResult.newBuilder().setProducer(producer(name)).build();
+  }
+
+  public List<ProducerNote> notes() {
+    return producers.values().stream()
+        .filter(one -> !one.getNote().isEmpty())
+        .map(
+            one ->
+                ProducerNote.newBuilder()
+                    .setProducerId(one.getProducerId())
+                    .setNote(one.getNote())
+                    .setUsedMs(one.getUsedMs())
+                    .build())
+        .toList();
   }
 
   /** A producer with a note is never forgotten: it would read its source from the beginning. */

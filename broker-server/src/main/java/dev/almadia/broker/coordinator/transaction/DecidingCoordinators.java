@@ -26,6 +26,7 @@ import dev.almadia.internal.v1.TransactionCommit;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.internal.v1.TransactionalProducer;
 import dev.almadia.raft.shard.GroupView;
+import dev.almadia.v1.ProducerNote;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -182,6 +183,28 @@ final class DecidingCoordinators
   CompletableFuture<DecideResponse> await(long log, String id, long waitMs) {
     return LeaderReads.read(broker, log, view -> view)
         .thenCompose(view -> awaitApplied(log, id, waitMs));
+  }
+
+  /** The notes, and the participants that still lack an earlier decision after the wait. */
+  CompletableFuture<DecideResponse> notes(long log, long waitMs) {
+    record Seen(List<ProducerNote> notes, List<DecisionPart> undelivered) {}
+    return readTable(log, table -> new Seen(table.notes(), table.undelivered()))
+        .thenCompose(
+            seen -> {
+              var releases =
+                  seen.undelivered.stream()
+                      .filter(part -> !seen.notes.isEmpty() && !part.hasMarker())
+                      .map(DecisionPart::getId)
+                      .distinct()
+                      .map(id -> awaitApplied(log, id, waitMs));
+              return Async.all(releases.toList())
+                  .thenApply(
+                      all -> {
+                        var answer = DecideResponse.newBuilder().addAllNotes(seen.notes);
+                        all.forEach(one -> answer.addAllPending(one.getPendingList()));
+                        return answer.build();
+                      });
+            });
   }
 
   /** Waits for the deliveries of a decision that this broker has applied as the leader. */

@@ -46,6 +46,7 @@ final class LocalDecider {
                   logs.commit(log, request.getCommit(), request.getWaitMs())
                       .thenApply(LocalDecider::unlessEarly));
       case AWAIT -> coordinators.await(log, request.getAwait(), request.getWaitMs());
+      case NOTES -> coordinators.notes(log, request.getWaitMs());
       case ABORT -> inquire(logs, log, abortOf(request.getAbort()));
       case INQUIRY -> inquire(logs, log, request.getInquiry());
       case KAFKA ->

@@ -38,6 +38,7 @@ public final class TransactionServices {
   private final AtomicProduceHandler atomic;
   private final TransactionQueries queries;
   private final TransactionAccess checked;
+  private final NoteListing notes;
   private final TransactionSweeper<TransactionHandle> stagedSweeper;
   private final TransactionSweeper<OpenKafkaTransaction> markerSweeper;
 
@@ -61,6 +62,7 @@ public final class TransactionServices {
     handler = new TransactionHandler(broker, calls, data.offsetLookup());
     atomic = new AtomicProduceHandler(broker, data.produceHandler(), handler);
     queries = new TransactionQueries(leaders, partitions, coordinators, calls);
+    notes = new NoteListing(broker, calls);
     checked = new TransactionAccess(broker, broker.access(), queries, handler);
     stagedSweeper = new TransactionSweeper<>(broker, calls, new StagedSweeper(broker, partitions));
     stagedSweeper.start();
@@ -150,6 +152,7 @@ public final class TransactionServices {
         .addMethod(DataMethods.PRODUCE_ATOMIC, Answers.unary(atomic::produce))
         .addMethod(TransactionServiceGrpc.getGetTransactionMethod(), Answers.unary(checked::get))
         .addMethod(TransactionServiceGrpc.getListTransactionsMethod(), Answers.unary(checked::list))
+        .addMethod(TransactionServiceGrpc.getListProducerNotesMethod(), Answers.unary(notes::list))
         .build();
   }
 
