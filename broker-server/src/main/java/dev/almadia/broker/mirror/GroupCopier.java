@@ -30,6 +30,7 @@ import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.MirrorGapKind;
+import dev.almadia.v1.MirrorTopic;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -73,6 +74,13 @@ final class GroupCopier implements Copier {
   @Override
   public CompletableFuture<Compared> copy(Mirror mirror, List<TopicImage> topics) {
     return new Run(mirror, topics.stream().filter(OffsetRound::follows).toList()).start(topics);
+  }
+
+  /** As {@link OffsetRound#describe}, for the latest round. */
+  void describe(MirrorTopic.Builder status, boolean namesKept) {
+    if (latest != null) {
+      latest.describe(status, namesKept);
+    }
   }
 
   /** The calls of one round. */

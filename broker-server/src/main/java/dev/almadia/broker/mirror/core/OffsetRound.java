@@ -32,8 +32,10 @@ import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.MirrorGapKind;
 import dev.almadia.v1.MirrorGroup;
 import dev.almadia.v1.MirrorGroupState;
+import dev.almadia.v1.MirrorTopic;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,6 +62,8 @@ public final class OffsetRound {
   /** Keeps a command far below the size of an entry. */
   private static final int COMMAND_OFFSETS_MAX = 200;
 
+  private static final int NAMED_GROUPS_MAX = 5;
+
   private static final String NOT_WHOLE = "; to copy that, run 'almadia mirrors alter --whole'";
 
   /** Refusals that another round would get again. */
@@ -77,7 +81,8 @@ public final class OffsetRound {
   private final Map<String, SourceTopic> sourceTopics;
   private final Set<String> shrunkBefore;
   private final Set<String> shrunk = new HashSet<>();
-
+  private final Map<String, Set<String>> following = new HashMap<>();
+  private final Map<String, Set<String>> kept = new HashMap<>();
   private final Map<String, Verdict> verdicts = new TreeMap<>();
 
   /**
@@ -284,7 +289,7 @@ public final class OffsetRound {
       boolean isKept =
           isOwn(here)
               || (!isSame && (group.runsHere() || (isCommit && !supersedes.test(offset, here))));
-
+      (isKept ? kept : following).computeIfAbsent(topic, name -> new TreeSet<>()).add(group.name());
       // An equal commit from before an adoption becomes a copy, so that a deletion reaches it.
       if (!isKept && !group.runsHere() && (!isSame || isCommit)) {
         changed.add(offset);
@@ -365,7 +370,7 @@ public final class OffsetRound {
     if (verdict.topics.isEmpty()) {
       verdict.topics.add("");
     }
-
+    following.values().forEach(groups -> groups.remove(group));
     verdict.lacksEverywhere(
         LASTING.contains(error.reason()) ? MIRROR_GAP_KIND_LEFT_OUT : MIRROR_GAP_KIND_BEHIND,
         "it cannot be copied: " + error.message());
@@ -398,5 +403,22 @@ public final class OffsetRound {
       }
     }
     return new Compared(topics.keySet(), gaps, groups);
+  }
+
+  /**
+   * Adds the number of a topic's groups to its status, and optionally names those that no longer
+   * follow.
+   */
+  public void describe(MirrorTopic.Builder status, boolean namesKept) {
+    Set<String> own = kept.getOrDefault(status.getTopic(), Set.of());
+    status.setGroups(
+        Sets.difference(following.getOrDefault(status.getTopic(), Set.of()), own).size());
+    if (namesKept && !own.isEmpty()) {
+      status.addNotes(
+          MirrorCode.GROUPS_NOT_COPIED.note(
+              "groups that have members or commits here keep their own offsets: "
+                  + MirrorStatus.listOf(
+                      own.stream().map(SafeText::of).toList(), NAMED_GROUPS_MAX, ", ")));
+    }
   }
 }
