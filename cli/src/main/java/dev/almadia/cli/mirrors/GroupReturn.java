@@ -6,7 +6,6 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.GroupAdmin;
 import dev.almadia.kafka.mirror.KafkaTarget;
-import dev.almadia.v1.GroupPartition;
 import dev.almadia.v1.DescribeMirrorResponse;
 import dev.almadia.v1.Group;
 import dev.almadia.v1.GroupPartition;
@@ -76,9 +75,7 @@ record GroupReturn(
     return topic.getState() != MirrorTopicState.MIRROR_TOPIC_STATE_SKIPPED;
   }
 
-  /**
-   * A group without a commit here has nothing to return.
-   */
+  /** A group without a commit here has nothing to return. */
   private static GroupReturn ofConsumers(Group group, Set<String> topics) {
     List<GroupPartition> all =
         group.getPartitionsList().stream().filter(GroupPartition::hasCommittedOffset).toList();
@@ -139,8 +136,10 @@ record GroupReturn(
     List<Long> there = kafka.positions(name, isShared, offsets);
     List<GroupPartition> further = new ArrayList<>();
     for (int i = 0; i < offsets.size(); i++) {
-      GroupPartition one = offsets.get(i); if (one.getCopied() && there.get(i) >= 0) { continue; // A copy may be stale, so it only replaces an offset that has expired.
-}
+      GroupPartition one = offsets.get(i);
+      if (one.getCopied() && there.get(i) >= 0) {
+        continue; // A copy may be stale, so it only replaces an offset that has expired.
+      }
       if (one.getCommittedOffset() > there.get(i)) {
         further.add(one);
       } else if (one.getCommittedOffset() < there.get(i)) {

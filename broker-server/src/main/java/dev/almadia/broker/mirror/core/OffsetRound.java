@@ -10,8 +10,6 @@ import static dev.almadia.v1.MirrorGroupState.MIRROR_GROUP_STATE_WAITING;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
-import com.google.common.collect.Table;
-import com.google.common.collect.TreeBasedTable;
 import dev.almadia.broker.coordinator.core.CopiedOffsets;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.MirrorCode;
@@ -35,6 +33,7 @@ import dev.almadia.v1.MirrorGroupState;
 import dev.almadia.v1.MirrorTopic;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -99,7 +98,7 @@ public final class OffsetRound {
     final Set<String> topics = new TreeSet<>();
 
     /** The first gap of each kind, by topic. */
-    final Table<MirrorGapKind, String, String> gaps = TreeBasedTable.create();
+    final Map<MirrorGapKind, Map<String, String>> gaps = new EnumMap<>(MirrorGapKind.class);
 
     MirrorGroupState state = MIRROR_GROUP_STATE_READY;
     String reason = "it has no members on the source, and continues here where it was";
@@ -110,7 +109,7 @@ public final class OffsetRound {
 
     void lacks(MirrorGapKind kind, String topic, String why) {
       topics.add(topic);
-      gaps.row(kind).putIfAbsent(topic, why);
+      gaps.computeIfAbsent(kind, same -> new TreeMap<>()).putIfAbsent(topic, why);
       if (state != MIRROR_GROUP_STATE_NOT_COPIED) {
         is(
             kind == MIRROR_GAP_KIND_BEHIND
@@ -383,14 +382,13 @@ public final class OffsetRound {
     for (Verdict one : verdicts.values()) {
       String shown = SafeText.of(one.name);
       String name = GroupNames.isValid(one.name) ? one.name : shown;
-      for (var gap : one.gaps.cellSet()) {
-        gaps.add(
-            MirrorCode.GROUPS_NOT_COPIED
-                .gap(
-                    gap.getRowKey(), gap.getColumnKey(), "group '" + shown + "': " + gap.getValue())
-                .toBuilder()
-                .setGroup(name)
-                .build());
+      for (var ofKind : one.gaps.entrySet()) {
+        for (var why : ofKind.getValue().entrySet()) {
+          MirrorGap gap =
+              MirrorCode.GROUPS_NOT_COPIED.gap(
+                  ofKind.getKey(), why.getKey(), "group '" + shown + "': " + why.getValue());
+          gaps.add(gap.toBuilder().setGroup(name).build());
+        }
       }
       if (!one.topics.isEmpty()) {
         groups.add(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
-import dev.almadia.internal.v1.TransactionsState;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.internal.v1.CommitGroupOffsets;
@@ -10,6 +9,7 @@ import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.JoinGroup;
 import dev.almadia.internal.v1.OffsetToCommit;
+import dev.almadia.internal.v1.TransactionsState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -57,35 +57,48 @@ class CopiedOffsetsTest {
   }
 
   private boolean staysAfterRemoval(long round) {
-table.change(++index, GroupCommand.newBuilder().setGroup("billing").setCopy(CopyOffsets.newBuilder().setRound(round).addRemoved(SOURCE)).build());
-return table.find("billing") != null;
-}
+    table.change(
+        ++index,
+        GroupCommand.newBuilder()
+            .setGroup("billing")
+            .setCopy(CopyOffsets.newBuilder().setRound(round).addRemoved(SOURCE))
+            .build());
+    return table.find("billing") != null;
+  }
 
-@Test void aRemovalTakesOnlyAnEarlierCopy() {
-copy(2, 5, 0);
-assertThat(List.of(staysAfterRemoval(1), staysAfterRemoval(3))).containsExactly(true, false);
-offsetAfter(GroupCommand.newBuilder().setCommit(CommitGroupOffsets.newBuilder().addOffsets(at(6))));
-assertThat(staysAfterRemoval(4)).isTrue();
-}
+  @Test
+  void aRemovalTakesOnlyAnEarlierCopy() {
+    copy(2, 5, 0);
+    assertThat(List.of(staysAfterRemoval(1), staysAfterRemoval(3))).containsExactly(true, false);
+    offsetAfter(
+        GroupCommand.newBuilder().setCommit(CommitGroupOffsets.newBuilder().addOffsets(at(6))));
+    assertThat(staysAfterRemoval(4)).isTrue();
+  }
 
-private String noteAfterCopy(TransactionTable producers, long round, long usedMs, long adoptedMs) {
-var copy = CopyOffsets.newBuilder().setRound(round).setProducerAdoptedMs(adoptedMs);
-copy.getProducerBuilder().setProducerId("importer").setNote("round " + round).setUsedMs(usedMs);
-return producers.apply(null, GroupCommand.newBuilder().setCopy(copy).build(), table).getProducer().getNote();
-}
+  private String noteAfterCopy(
+      TransactionTable producers, long round, long usedMs, long adoptedMs) {
+    var copy = CopyOffsets.newBuilder().setRound(round).setProducerAdoptedMs(adoptedMs);
+    copy.getProducerBuilder().setProducerId("importer").setNote("round " + round).setUsedMs(usedMs);
+    return producers
+        .apply(null, GroupCommand.newBuilder().setCopy(copy).build(), table)
+        .getProducer()
+        .getNote();
+  }
 
-@Test void aProducerThatHasRunHereTakesOnlyANewerNoteAfterAnAdoption() {
-var producers = new TransactionTable(TransactionsState.getDefaultInstance(), parts -> {});
-assertThat(noteAfterCopy(producers, 2, 50, 0)).isEqualTo("round 2");
-assertThat(noteAfterCopy(producers, 1, 40, 0)).isEqualTo("round 2");
-producers.apply(null, GroupCommand.newBuilder().setTakeOver("importer").setTimeMs(100).build(), table);
+  @Test
+  void aProducerThatHasRunHereTakesOnlyANewerNoteAfterAnAdoption() {
+    var producers = new TransactionTable(TransactionsState.getDefaultInstance(), parts -> {});
+    assertThat(noteAfterCopy(producers, 2, 50, 0)).isEqualTo("round 2");
+    assertThat(noteAfterCopy(producers, 1, 40, 0)).isEqualTo("round 2");
+    producers.apply(
+        null, GroupCommand.newBuilder().setTakeOver("importer").setTimeMs(100).build(), table);
 
-assertThat(noteAfterCopy(producers, 3, 150, 0)).isEqualTo("round 2");
-assertThat(noteAfterCopy(producers, 4, 90, 200)).isEqualTo("round 2");
-assertThat(noteAfterCopy(producers, 5, 150, 200)).isEqualTo("round 5");
-}
+    assertThat(noteAfterCopy(producers, 3, 150, 0)).isEqualTo("round 2");
+    assertThat(noteAfterCopy(producers, 4, 90, 200)).isEqualTo("round 2");
+    assertThat(noteAfterCopy(producers, 5, 150, 200)).isEqualTo("round 5");
+  }
 
-@Test
+  @Test
   void aGroupWithMembersKeepsItsOffsets() {
     copy(1, 5, 0);
     offsetAfter(GroupCommand.newBuilder().setJoin(JoinGroup.newBuilder().setMemberId("one")));
