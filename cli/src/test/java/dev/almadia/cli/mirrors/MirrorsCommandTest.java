@@ -116,6 +116,35 @@ class MirrorsCommandTest {
   }
 
   @Test
+  void aPromotionGivesUpOnAnOpenTransactionAndMovedProducersKeepTheirRecords() throws Exception {
+    mirrorTwoRecords("undecided");
+    try (var transaction = source.client.transaction();
+        var producer =
+            new KafkaProducer<>(
+                Map.<String, Object>of("bootstrap.servers", target.kafka),
+                new StringSerializer(),
+                new StringSerializer())) {
+      transaction.send("undecided", "k", "staged");
+      target
+          .run("mirrors promote undecided --all --wait-at-most 6s")
+          .refuses(ExitCode.UNAVAILABLE, "gRPC transaction");
+
+      var held = producer.send(new ProducerRecord<>("undecided", "held"));
+      Hang.await()
+          .until(
+              () ->
+                  held.isDone()
+                      || producer.metrics().values().stream()
+                          .anyMatch(
+                              one ->
+                                  one.metricName().name().equals("record-retry-total")
+                                      && (double) one.metricValue() > 0));
+      target.out("mirrors promote undecided --all --force --yes");
+      assertThat(held.get().offset()).isEqualTo(2);
+    }
+  }
+
+  @Test
   void aMirroredTopicRefusesWhatWouldPartItFromItsSource() {
     mirrorTwoRecords("fixed");
 

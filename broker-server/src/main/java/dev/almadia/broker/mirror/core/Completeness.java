@@ -266,7 +266,7 @@ public record Completeness(
     if (state.getStartOffset() > range.start()) {
       return MirrorCode.START_MISSING.note(startsLater(range.start(), state.getStartOffset()));
     }
-    boolean isRecent = report.getVerified() && report.hasLagMs() && report.getLagMs() < RECENT_MS;
+    boolean isRecent = isRecent(report);
     if (standard == Standard.RECENT && isRecent && state.getCopiedOffset() <= range.end()) {
       return null;
     }
@@ -293,6 +293,17 @@ public record Completeness(
     return isRecent
         ? null
         : MirrorCode.NOT_COMPARED.note("its leader here has not heard from the source lately");
+  }
+
+  /**
+   * Whether a log lacks only the source's newest records. A busy group is often among those, which
+   * makes it wait, but is no gap.
+   */
+  static boolean isRecent(@Nullable MirrorReport report) {
+    return report != null
+        && report.getVerified()
+        && report.hasLagMs()
+        && report.getLagMs() < RECENT_MS;
   }
 
   /** Describes a copy that starts later than its source. */

@@ -237,14 +237,20 @@ public final class OffsetRound {
       boolean isSure = report != null && (!report.getState().getOn() || report.getVerified());
       if (report == null || !isSure || offset.getOffset() > report.getState().getCopiedOffset()) {
         boolean waits = mayReach(topic, number, isSure ? report : null);
-        verdict.lacks(
-            waits ? MIRROR_GAP_KIND_BEHIND : MIRROR_GAP_KIND_LEFT_OUT,
-            topic.name(),
-            "its "
-                + place(offset)
-                + (waits
-                    ? " is not copied yet"
-                    : " lies beyond all that the mirror copies, so it continues at the copy's end"));
+        if (waits && Completeness.isRecent(report)) {
+          if (verdict.state == MIRROR_GROUP_STATE_READY) {
+            verdict.is(MIRROR_GROUP_STATE_WAITING, "its " + place(offset) + " is not copied yet");
+          }
+        } else {
+          verdict.lacks(
+              waits ? MIRROR_GAP_KIND_BEHIND : MIRROR_GAP_KIND_LEFT_OUT,
+              topic.name(),
+              "its "
+                  + place(offset)
+                  + (waits
+                      ? " is not copied yet"
+                      : " lies beyond all that the mirror copies, so it continues at the copy's end"));
+        }
       }
       if (report == null || !isSure) {
         continue;

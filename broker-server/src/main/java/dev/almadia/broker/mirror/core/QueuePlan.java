@@ -151,6 +151,7 @@ public final class QueuePlan {
     info.getPartitionsList().forEach(one -> partitions.put(one.getPartition(), one));
     int unknown = 0;
     int behind = 0;
+    boolean isRecent = true;
     for (int number = 0; number < topic.partitions().size(); number++) {
       QueuePartition there = partitions.getOrDefault(number, QueuePartition.getDefaultInstance());
       QueueStart kept = copy == null ? QueueStart.getDefaultInstance() : copy.start(number);
@@ -162,6 +163,7 @@ public final class QueuePlan {
       long offset = found.orElse(kept.getOffset());
       queue.addStarts(
           offset == kept.getOffset() ? kept : QueueStart.newBuilder().setOffset(offset).build());
+      isRecent &= Completeness.isRecent(reports.current(topic, number));
       unknown += found.isEmpty() ? 1 : 0;
       behind += topic.isMirrored() && offset < there.getOldestOffset() ? 1 : 0;
     }
@@ -171,7 +173,9 @@ public final class QueuePlan {
               ? "a partition does not answer or is not compared yet"
               : "its position is beyond the copied records";
       raise(MirrorGroupState.MIRROR_GROUP_STATE_WAITING, why);
-      gap(BEHIND, topic.name(), why);
+      if (unknown > 0 || !isRecent) {
+        gap(BEHIND, topic.name(), why);
+      }
     }
     // Offset 0 skips nothing, but must not replace earlier progress or a start at the end.
     boolean needsAll =

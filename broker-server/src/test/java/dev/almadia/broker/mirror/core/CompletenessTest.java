@@ -153,6 +153,8 @@ class CompletenessTest {
     assertThat(findingAfter(0)).isEqualTo("MIRROR_DIFFERS");
     report.getStateBuilder().clearMissedOffsets().setMayLackTombstones(true);
     assertThat(findingAfter(0)).isEqualTo("MIRROR_DIFFERS");
+    report.setWasCompacted(true).getStateBuilder().clearMayLackTombstones();
+    assertThat(findingAfter(0)).isEqualTo("MIRROR_DIFFERS");
   }
 
   @Test
