@@ -127,7 +127,7 @@ class MirrorsCommandTest {
       transaction.send("undecided", "k", "staged");
       target
           .run("mirrors promote undecided --all --wait-at-most 6s")
-          .refuses(ExitCode.UNAVAILABLE, "gRPC transaction");
+          .refuses(ExitCode.UNAVAILABLE, "has staged records");
 
       var held = producer.send(new ProducerRecord<>("undecided", "held"));
       Hang.await()
