@@ -9,6 +9,7 @@ import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Workload;
 import dev.almadia.simulation.workload.compaction.CompactionWorkload;
 import dev.almadia.simulation.workload.kafka.KafkaTransactionWorkload;
+import dev.almadia.simulation.workload.mirror.FailoverWorkload;
 import dev.almadia.simulation.workload.mirror.MirrorWorkload;
 import dev.almadia.simulation.workload.schema.SchemaWorkload;
 import java.util.List;
@@ -70,9 +71,11 @@ final class CompactionScenario {
     return draw(scenario, seed, BASES, losesDisks -> KafkaTransactionWorkload::start);
   }
 
-  /** The same variants with a mirror. */
+  /** The same variants with a mirror. Half of them fail over and back, again and again. */
   static Scenario drawMirror(Scenario scenario, SimRandom seed) {
-    return draw(scenario, seed, BASES, losesDisks -> MirrorWorkload::startAlone);
+    return seed.split("failovers").chance(0.5)
+        ? draw(scenario, seed, BASES, losesDisks -> FailoverWorkload::start).with(Ending.HEAL_ALL)
+        : draw(scenario, seed, BASES, losesDisks -> MirrorWorkload::startAlone);
   }
 
   /** The same variants with the schema registry. In some, many changes lose their answers. */

@@ -284,7 +284,7 @@ public final class Scenarios {
               .withVariants(CompactionScenario::drawSchemas),
           Scenario.of(
                   "mirror",
-                  "a mirror follows a source that compacts, trims and truncates, and is promoted",
+                  "a mirror follows a source that compacts, trims and truncates; topics fail over and back",
                   MIX)
               .withRolls(1)
               .withVariants(CompactionScenario::drawMirror),

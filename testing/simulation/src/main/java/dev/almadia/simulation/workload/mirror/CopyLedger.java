@@ -14,20 +14,30 @@ import dev.almadia.simulation.check.SegmentLedger;
 import dev.almadia.simulation.workload.ClientWorld;
 import dev.almadia.v1.FetchResponse;
 import dev.almadia.v1.Record;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Checks each committed entry of one mirrored partition against the source's history. */
+/**
+ * Checks each committed entry of one mirrored partition against the source's history. An adoption
+ * begins a new ledger.
+ */
 final class CopyLedger {
   final String topic;
   final int partition;
+  final ModelTopic original;
   final SourceLog source;
   final SegmentLedger log;
   private final ClientWorld world;
   private SourceLog.@Nullable Item last;
   private long knownSourceEnd;
+  private final long adoptedStart;
+  private final boolean isAdopted;
+
+  /** The log's start until its promotion. */
+  long copiedStart;
 
   /** The state in the newest entry of the mirror. */
   MirrorState state = MirrorState.getDefaultInstance();
@@ -35,13 +45,29 @@ final class CopyLedger {
   CopyLedger(
       ClientWorld world,
       MetadataImage.PartitionOfTopic placed,
-      SourceLog source,
+      ModelTopic original,
       SegmentLedger log) {
     this.world = world;
     this.topic = placed.topic().name();
     this.partition = placed.partition().partition();
-    this.source = source;
+    this.original = original;
+    this.source = original.logs.get(partition);
     this.log = log;
+    adoptedStart = log.startOffset();
+    long adoptedEnd = log.records().endOffset();
+    isAdopted = adoptedEnd > adoptedStart;
+    last = source.newestFirst().filter(item -> item.offset < adoptedEnd).findFirst().orElse(null);
+  }
+
+  /** The offsets that forced promotions on either side have left unused. */
+  BitSet skipped() {
+    BitSet all = source.skipped.get(0, (int) state.getCopiedOffset());
+    if (isPromoted()) {
+      all.set(
+          (int) Math.max(state.getCopiedOffset(), state.getSourceEndOffset()),
+          (int) state.getWriteOffset());
+    }
+    return all;
   }
 
   boolean isPromoted() {
@@ -62,9 +88,9 @@ final class CopyLedger {
         demand(isPromoted(), "only the mirror writes before the promotion", entry);
         return;
       }
-      if (!KafkaBatches.isMarker(batch) || KafkaBatches.first(batch).producerId() >= 0) {
-        RecordLedger.recordsOf(batch).forEach(one -> checkRecord(one, stamp));
-      }
+      RecordLedger.recordsOf(batch).stream()
+          .filter(one -> !SourceLog.isFiller(one.record()))
+          .forEach(one -> checkRecord(one, stamp));
       demand(
           KafkaBatches.split(batch.records()).stream()
               .allMatch(one -> one.nextOffset() <= entry.nextOffset() && one.hasValidCrc()),
@@ -74,10 +100,15 @@ final class CopyLedger {
     } else if (entry.kind() == EntryKind.CONTROL && SegmentLedger.controlOf(entry).hasMirror()) {
       checkState(entry, SegmentLedger.controlOf(entry).getMirror());
     }
-    demand(
-        isPromoted() || log.startOffset() <= source.start,
-        "the start follows the source's",
-        log.startOffset() + " is above " + source.start);
+    if (!isPromoted()) {
+      copiedStart = log.startOffset();
+      // An adopted log may have older records than the source ever had.
+      boolean isRemoved = source.start > source.firstStart || !isAdopted;
+      demand(
+          copiedStart <= Math.max(adoptedStart, isRemoved ? source.start : 0),
+          "the start follows the source's",
+          copiedStart + ", with the source's at " + source.start);
+    }
   }
 
   private void checkRecord(RecordLedger.Placed copied, MirrorStamp stamp) {
@@ -102,7 +133,9 @@ final class CopyLedger {
         before != null && (last == null || before.offset > last.offset);
         before = before.previous) {
       demand(
-          before.isCompacted || before.offset < stamp.getState().getStartOffset(),
+          before.isCompacted
+              || SourceLog.isFiller(before.record)
+              || before.offset < Math.abs(stamp.getState().getStartOffset()),
           "no record is left out",
           "offset " + before.offset);
     }
@@ -113,8 +146,12 @@ final class CopyLedger {
 
   private void checkState(Entry entry, MirrorState next) {
     demand(!isPromoted(), "the mirror writes nothing after the promotion", entry);
+    // An adopted log counts as diverged until the source has shown its last record.
+    boolean isUnproven = isAdopted && (state.getRevision() == 0 || state.getDiverged());
     demand(
-        !next.getDiverged() || source.wasTruncated, "only another history stops a mirror", entry);
+        !next.getDiverged() || isUnproven || source.wasTruncated,
+        "only another history stops a mirror",
+        entry);
     knownSourceEnd = Math.max(knownSourceEnd, next.getSourceEndOffset());
     state = next;
     demand(

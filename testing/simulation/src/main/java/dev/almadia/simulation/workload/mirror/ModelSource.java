@@ -2,11 +2,15 @@
 package dev.almadia.simulation.workload.mirror;
 
 import com.google.common.collect.Maps;
+import com.google.protobuf.Empty;
+import com.google.protobuf.Message;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.mirror.core.SourceGroups;
 import dev.almadia.broker.mirror.core.SourcePartition;
+import dev.almadia.broker.mirror.core.SourceQueues;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.partition.core.mirror.Fetched;
 import dev.almadia.broker.partition.core.mirror.SourceRange;
@@ -14,9 +18,21 @@ import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.simulation.kernel.SimProcess;
 import dev.almadia.simulation.kernel.SimRandom;
-import dev.almadia.v1.Compaction;
+import dev.almadia.v1.ExportSchemasRequest;
+import dev.almadia.v1.GetQueueGroupRequest;
+import dev.almadia.v1.GetQueueGroupResponse;
+import dev.almadia.v1.GetTopicRequest;
+import dev.almadia.v1.GetTopicResponse;
+import dev.almadia.v1.ListQueueGroupsRequest;
+import dev.almadia.v1.ListQueueGroupsResponse;
+import dev.almadia.v1.ListTopicsRequest;
+import dev.almadia.v1.ListTopicsResponse;
+import dev.almadia.v1.ListTransactionsRequest;
+import dev.almadia.v1.ListTransactionsResponse;
 import dev.almadia.v1.MirrorNote;
+import dev.almadia.v1.QueueGroup;
 import dev.almadia.v1.Topic;
+import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -61,22 +77,20 @@ record ModelSource(SourceModel model, SimProcess broker) implements MirrorSource
         0,
         () -> {
           SortedMap<String, SourceTopic> topics = new TreeMap<>();
-          model.ids.forEach(
-              (name, id) -> {
+          model.topics.forEach(
+              (name, topic) -> {
                 List<SourcePartition> partitions = new ArrayList<>();
-                model
-                    .logsOfId(id)
-                    .forEach(
-                        log ->
-                            partitions.add(
-                                new SourcePartition(
-                                    name,
-                                    id,
-                                    partitions.size(),
-                                    "source-" + log.epoch % SOURCE_BROKERS,
-                                    log.epoch)));
+                topic.logs.forEach(
+                    log ->
+                        partitions.add(
+                            new SourcePartition(
+                                name,
+                                topic.id,
+                                partitions.size(),
+                                "source-" + log.epoch % SOURCE_BROKERS,
+                                log.epoch)));
                 if (names == null || names.contains(name)) {
-                  topics.put(name, new SourceTopic(name, id, partitions));
+                  topics.put(name, new SourceTopic(name, topic.id, partitions));
                 }
               });
           return new Description("source", topics);
@@ -85,11 +99,11 @@ record ModelSource(SourceModel model, SimProcess broker) implements MirrorSource
 
   /** Empty if the topic was replaced, or the partition has another leader now. */
   private Optional<SourceLog> led(SourcePartition partition) {
-    return Optional.of(model.logsOfId(partition.topicId()).get(partition.number()))
-        .filter(
-            log ->
-                log.epoch == partition.leaderEpoch()
-                    && model.ids.containsValue(partition.topicId()));
+    ModelTopic topic = model.topicOfId(partition.topicId());
+    return topic.logs.stream()
+        .skip(partition.number())
+        .findFirst()
+        .filter(log -> log.epoch == partition.leaderEpoch() && model.topics.containsValue(topic));
   }
 
   @Override
@@ -123,23 +137,20 @@ record ModelSource(SourceModel model, SimProcess broker) implements MirrorSource
 
   @Override
   public CompletableFuture<Map<String, Configs>> configs(List<String> topics) {
-    return answer(0, () -> Maps.toMap(topics, name -> new Configs(Map.of(), List.of())));
+    return answer(
+        0,
+        () ->
+            Maps.toMap(
+                topics,
+                name ->
+                    new Configs(
+                        SourceSettings.shown(model.topic(name).config, Kind.KAFKA), List.of())));
   }
 
   @Override
   public Topic withConfigs(Topic topic, Configs configs, long batchBytesMax) {
     Topic.Builder changed = topic.toBuilder();
-    changed
-        .getConfigBuilder()
-        .setRetentionTimeMs(topic.getTopic().equals(SourceModel.BRIEF) ? 1_000 : -1);
-    if (topic.getTopic().equals(SourceModel.TABLE)) {
-      changed
-          .getConfigBuilder()
-          .setCompaction(Compaction.COMPACTION_ON)
-          .setCompactionMinAgeMs(0)
-          .setCompactionMaxAgeMs(1_000)
-          .setCompactionDeletesMs(1_000);
-    }
+    SourceSettings.apply(configs.values(), changed.getConfigBuilder());
     return changed.build();
   }
 
@@ -148,18 +159,120 @@ record ModelSource(SourceModel model, SimProcess broker) implements MirrorSource
     return answer(
         0,
         () -> {
-          List<OffsetToCommit> offsets =
-              model.committed.entrySet().stream()
-                  .map(
-                      one ->
-                          OffsetToCommit.newBuilder()
-                              .setSource(GroupSource.newBuilder().setTopic(one.getKey()))
-                              .setOffset(one.getValue())
-                              .build())
-                  .toList();
-          return new SourceGroups(
-              new TreeMap<>(Maps.toMap(SourceModel.GROUPS, group -> offsets)), "");
+          SortedMap<String, List<OffsetToCommit>> listed = offsetsOf(SourceModel.GROUPS, topics);
+
+          listed.values().removeIf(List::isEmpty);
+          return new SourceGroups(listed, "");
         });
+  }
+
+  @Override
+  public CompletableFuture<SourceGroups> group(String name, Set<String> topics) {
+    return answer(0, () -> new SourceGroups(offsetsOf(List.of(name), topics), ""));
+  }
+
+  private SortedMap<String, List<OffsetToCommit>> offsetsOf(
+      List<String> groups, Set<String> topics) {
+    SortedMap<String, List<OffsetToCommit>> all = new TreeMap<>();
+    for (String group : groups) {
+      List<OffsetToCommit> offsets = new ArrayList<>();
+      for (String topic : model.names()) {
+        Long offset = model.topic(topic).offsetOf(group);
+        if (offset != null && topics.contains(topic)) {
+          offsets.add(
+              OffsetToCommit.newBuilder()
+                  .setSource(GroupSource.newBuilder().setTopic(topic))
+                  .setOffset(offset)
+                  .build());
+        }
+      }
+      all.put(group, offsets);
+    }
+    return all;
+  }
+
+  @Override
+  public CompletableFuture<Kind> kind() {
+    return answer(0, () -> model.kind);
+  }
+
+  @Override
+  public <Q, R> CompletableFuture<Decision<R>> call(MethodDescriptor<Q, R> method, Q request) {
+    return model.kind == Kind.ALMADIA
+        ? answer(
+            0,
+            () -> Decision.accept(method.parseResponse(respond(request).toByteString().newInput())))
+        : MirrorSource.super.call(method, request);
+  }
+
+  @Override
+  public CompletableFuture<List<String>> shareGroups() {
+    return answer(0, () -> jobs().getQueuesCount() > 0 ? List.of(SourceModel.JOBS) : List.of());
+  }
+
+  @Override
+  public CompletableFuture<SourceQueues> shareGroup(String name) {
+    return answer(
+        0,
+        () ->
+            name.equals(SourceModel.JOBS)
+                ? new SourceQueues(jobs(), false, "")
+                : SourceQueues.ABSENT);
+  }
+
+  private QueueGroup jobs() {
+    QueueGroup.Builder group = QueueGroup.newBuilder().setGroup(SourceModel.JOBS);
+    for (String name : model.names()) {
+      Long offset = model.topic(name).offsetOf(SourceModel.JOBS);
+      if (offset != null) {
+        group.addQueuesBuilder().setTopic(name).addPartitionsBuilder().setOldestOffset(offset);
+      }
+    }
+    return group.build();
+  }
+
+  /** Any other call gets an empty answer. */
+  private Message respond(Object request) {
+    if (request instanceof ExportSchemasRequest) {
+      return model.registry.export();
+    }
+    if (request instanceof ListQueueGroupsRequest) {
+      return ListQueueGroupsResponse.newBuilder().addGroups(jobs()).build();
+    }
+    if (request instanceof GetQueueGroupRequest) {
+      return GetQueueGroupResponse.newBuilder().setGroup(jobs()).build();
+    }
+    if (request instanceof GetTopicRequest get) {
+      return GetTopicResponse.newBuilder().setTopic(whole(get.getTopic())).build();
+    }
+    if (request instanceof ListTopicsRequest) {
+      return ListTopicsResponse.newBuilder()
+          .addAllTopics(model.names().stream().map(this::whole).toList())
+          .build();
+    }
+    if (request instanceof ListTransactionsRequest) {
+      var open = ListTransactionsResponse.newBuilder();
+      model.names().stream()
+          .filter(name -> model.topic(name).hasStaged)
+          .forEach(
+              name ->
+                  open.addTransactionsBuilder()
+                      .setTransactionId(name)
+                      .addStagedBuilder()
+                      .getSourceBuilder()
+                      .setTopic(name));
+      return open.build();
+    }
+    return Empty.getDefaultInstance();
+  }
+
+  private Topic whole(String name) {
+    ModelTopic topic = model.topic(name);
+    return Topic.newBuilder()
+        .setTopic(name)
+        .setPartitions(topic.logs.size())
+        .setConfig(topic.config)
+        .build();
   }
 
   @Override

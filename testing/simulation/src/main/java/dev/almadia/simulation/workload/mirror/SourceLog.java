@@ -2,6 +2,7 @@
 package dev.almadia.simulation.workload.mirror;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.mirror.Fetched;
 import dev.almadia.broker.partition.core.mirror.SourceRange;
@@ -9,10 +10,12 @@ import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaBatchWriter;
 import dev.almadia.codec.kafka.KafkaCompression;
+import dev.almadia.simulation.check.RecordLedger;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.Record;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,12 +26,16 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One partition of the source, as Kafka keeps and serves it. */
 final class SourceLog {
   private static final int KEYS = 6;
+  private static final long FILLER_TIME_MS = 1;
+
+  /** Inherited records get producers of their own, from this id on. */
+  private static final long INHERITED_PRODUCER_ID = 100;
 
   /** A transaction; its marker's offset is -1 while it is open. */
   static final class Transaction {
@@ -49,6 +56,7 @@ final class SourceLog {
     final Record record;
     final @Nullable Transaction transaction;
     final @Nullable Item previous;
+    long writtenMs;
     boolean isCompacted;
 
     Item(long offset, Record record, @Nullable Transaction transaction, @Nullable Item previous) {
@@ -68,7 +76,7 @@ final class SourceLog {
   }
 
   private final SimRandom random;
-  private final LongSupplier times;
+  private final SourceClock clock;
 
   /** The items of each batch, by the offset after it. */
   private final NavigableMap<Long, List<Item>> batches = new TreeMap<>();
@@ -85,14 +93,64 @@ final class SourceLog {
   int epoch;
   boolean wasTruncated;
 
-  /** Each item of the whole source gets another time, which identifies it. */
-  SourceLog(SimRandom random, LongSupplier times) {
+  /** It never had the records before this offset. */
+  long firstStart;
+
+  /** The offsets that forced promotions on either side have left unused. */
+  final BitSet skipped = new BitSet();
+
+  SourceLog(SimRandom random, SourceClock clock) {
     this.random = random;
-    this.times = times;
+    this.clock = clock;
+  }
+
+  /** Whether a record is the marker that ends a gap. */
+  static boolean isFiller(Record record) {
+    return record.getTimestampMs() == FILLER_TIME_MS;
+  }
+
+  /** Begins as a standby's copy of a part of the simulated cluster's log. */
+  void inherit(RecordLedger records, long fromOffset, long toOffset) {
+    start = fromOffset;
+    firstStart = fromOffset;
+    for (long offset = fromOffset; offset < toOffset; offset++) {
+      if (records.isRemoved(offset)) {
+        continue;
+      }
+      Record record = records.at(offset).record();
+      RecordLedger.Fate fate = records.fateOf(offset);
+      Transaction transaction = null;
+      if (fate != RecordLedger.Fate.COMMITTED) {
+        transaction =
+            new Transaction(isFiller(record) ? -1 : INHERITED_PRODUCER_ID + offset, offset);
+        boolean isMarker = fate == RecordLedger.Fate.MARKER;
+        transaction.markerOffset = isMarker ? offset : Long.MAX_VALUE;
+        transaction.isAborted = !isMarker || record.getKey().byteAt(3) == 0;
+        if (!isMarker) {
+          aborted.add(transaction);
+        }
+      }
+      place(offset, List.of(record), transaction);
+    }
+  }
+
+  /** Leaves offsets unused, as a forced promotion does. */
+  void skip(int offsets) {
+    long offset = end() + offsets - 1;
+    skipped.set((int) end(), (int) offset + 1);
+    Transaction filler = new Transaction(-1, offset);
+    filler.markerOffset = offset;
+    place(offset, List.of(Record.newBuilder().setTimestampMs(FILLER_TIME_MS).build()), filler);
+  }
+
+  /** Its present history, with what is trimmed or compacted. */
+  Stream<Item> newestFirst() {
+    return batches.descendingMap().values().stream()
+        .flatMap(items -> Lists.reverse(items).stream());
   }
 
   long end() {
-    return last == null ? 0 : last.offset + 1;
+    return last == null ? firstStart : last.offset + 1;
   }
 
   SourceRange range() {
@@ -132,6 +190,25 @@ final class SourceLog {
     append(records, transaction);
   }
 
+  void writeLarge(int valueBytes) {
+    append(
+        List.of(
+            Record.newBuilder()
+                .setKey(ByteString.copyFromUtf8("large"))
+                .setValue(ByteString.copyFrom(new byte[valueBytes]))),
+        null);
+  }
+
+  /** Writes tombstones for some of its keys. */
+  void deleteKeys() {
+    newestFirst()
+        .filter(item -> !item.isMarker() && random.chance(0.1))
+        .map(item -> item.record.getKey())
+        .distinct()
+        .toList()
+        .forEach(key -> append(List.of(Record.newBuilder().setKey(key)), null));
+  }
+
   void decideAll() {
     List.copyOf(open.keySet()).forEach(this::decide);
   }
@@ -147,10 +224,17 @@ final class SourceLog {
   }
 
   private void append(List<Record.Builder> records, @Nullable Transaction transaction) {
+    place(
+        end(),
+        records.stream().map(one -> one.setTimestampMs(clock.nextTimestampMs()).build()).toList(),
+        transaction);
+  }
+
+  private void place(long firstOffset, List<Record> records, @Nullable Transaction transaction) {
     List<Item> items = new ArrayList<>();
-    for (Record.Builder record : records) {
-      Item item =
-          new Item(end(), record.setTimestampMs(times.getAsLong()).build(), transaction, last);
+    for (Record record : records) {
+      Item item = new Item(firstOffset + items.size(), record, transaction, last);
+      item.writtenMs = clock.nowMs();
       last = item;
       byTime.put(record.getTimestampMs(), item);
       items.add(item);
@@ -181,6 +265,16 @@ final class SourceLog {
                 : item.isAborted() || !newer.add(item.record.getKey());
       }
     }
+  }
+
+  /** Compacts, and also removes the tombstones of at least this age. */
+  void removeTombstones(long ageMs) {
+    compact();
+    long lastOffset = range().stableEnd() - 1;
+    newestFirst()
+        .filter(item -> item.offset < lastOffset && !item.isMarker() && !item.record.hasValue())
+        .filter(item -> clock.nowMs() - item.writtenMs >= ageMs)
+        .forEach(item -> item.isCompacted = true);
   }
 
   /** An unclean election loses the newest batches. */
@@ -240,7 +334,14 @@ final class SourceLog {
     long timeMs = first.record.getTimestampMs();
     KafkaBatch batch;
     if (transaction != null && first.isMarker()) {
-      batch = KafkaBatchWriter.marker(transaction.producerId, 0, !transaction.isAborted, 0, timeMs);
+      // An inherited marker keeps its value: a version, and the coordinator's epoch.
+      int coordinatorEpoch =
+          first.record.hasValue()
+              ? first.record.getValue().substring(Short.BYTES).asReadOnlyByteBuffer().getInt()
+              : 0;
+      batch =
+          KafkaBatchWriter.marker(
+              transaction.producerId, 0, !transaction.isAborted, coordinatorEpoch, timeMs);
     } else {
       KafkaBatchWriter writer = new KafkaBatchWriter(timeMs, Long.MAX_VALUE);
       writer.setOffsetDeltas(number -> (int) (kept.get(number).offset - first.offset));
