@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Hang;
+import dev.almadia.client.PreparedBatch;
 import dev.almadia.client.QueueClient;
+import dev.almadia.v1.Record;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -124,7 +126,8 @@ class MirrorsCommandTest {
                 Map.<String, Object>of("bootstrap.servers", target.kafka),
                 new StringSerializer(),
                 new StringSerializer())) {
-      transaction.send("undecided", "k", "staged");
+      transaction.sendBatch("undecided", PreparedBatch.of(List.of(Record.getDefaultInstance())), 0);
+      Hang.await().until(() -> source.out("transactions list -o json").contains("undecided"));
       target
           .run("mirrors promote undecided --all --wait-at-most 6s")
           .refuses(ExitCode.UNAVAILABLE, "has staged records");

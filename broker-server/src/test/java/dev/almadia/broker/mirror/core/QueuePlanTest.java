@@ -35,6 +35,7 @@ class QueuePlanTest {
   private MetadataImage image =
       Images.with(Images.with(Images.brokers(1), "jobs", 1, 1), "dead", 1, 1);
   private long copiedOffset = 10;
+  private long lagMs;
   private boolean isVerified = true;
   private Compared compared;
 
@@ -57,6 +58,11 @@ class QueuePlanTest {
   @Test
   void aPositionNeverPassesTheCopy() {
     there.setOldestOffset(15);
+    assertThat(offsetAfterRound()).isEqualTo(10);
+    assertThat(state()).isEqualTo(MirrorGroupState.MIRROR_GROUP_STATE_WAITING);
+    assertThat(gapKinds()).isEmpty();
+
+    lagMs = Completeness.RECENT_MS;
     assertThat(offsetAfterRound()).isEqualTo(10);
     assertThat(gapKinds()).containsExactly(MirrorGapKind.MIRROR_GAP_KIND_BEHIND);
 
@@ -186,7 +192,7 @@ class QueuePlanTest {
         MirrorReport.newBuilder()
             .setGroupId(topic.partitions().get(0).raftGroupId())
             .setVerified(isVerified)
-            .setLagMs(0)
+            .setLagMs(lagMs)
             .setState(
                 MirrorState.newBuilder()
                     .setRevision(topic.origin().getRevision())
