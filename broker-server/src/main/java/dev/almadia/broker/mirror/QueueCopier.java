@@ -123,7 +123,10 @@ final class QueueCopier implements Copier {
           .await(source.kind())
           .thenCompose(this::list)
           .thenCompose(
-              listed -> names.isEmpty() ? CompletableFuture.completedFuture(compared()) : copyAll())
+              listed ->
+                  names.isEmpty()
+                      ? CompletableFuture.completedFuture(compared())
+                      : context.reports(mirror).thenCompose(this::copyAll))
           .exceptionallyCompose(thrown -> unlisted(Async.errorOf(thrown)));
     }
 
@@ -195,7 +198,7 @@ final class QueueCopier implements Copier {
     }
 
     /** The topics are identified after the positions are read, so none belongs to a newer topic. */
-    private CompletableFuture<Compared> copyAll() {
+    private CompletableFuture<Compared> copyAll(MirrorReports reports) {
       return forEach(
               name ->
                   Async.decided(context.await(read(name)).thenApply(this::narrowed))
@@ -209,8 +212,7 @@ final class QueueCopier implements Copier {
                           topic ->
                               SourceTopic.mismatch(topic, found.topics().get(topic.name()))
                                   != null))
-          .thenCompose(same -> context.reports(mirror))
-          .thenCompose(reports -> forEach(name -> copyGroup(name, reports)))
+          .thenCompose(same -> forEach(name -> copyGroup(name, reports)))
           .thenApply(ok -> compared());
     }
 

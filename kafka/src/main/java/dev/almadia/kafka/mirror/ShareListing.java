@@ -138,6 +138,9 @@ record ShareListing(SourceCalls calls) {
           partition.setFailure(Failure.getDefaultInstance());
         } else {
           partition.setOldestOffset(one.startOffset() < 0 ? unset : one.startOffset());
+          if (one.startOffset() >= 0 && one.lag() >= 0) {
+            partition.getStatsBuilder().setBacklog(one.lag());
+          }
         }
       }
     }

@@ -48,7 +48,10 @@ public final class QueuePlan {
   private final Map<String, TopicImage> topics;
   private final String name;
   private final SourceQueues source;
+
+  /** 0 for a share group of Kafka, and for a group that does not exist. */
   private final long sourceRevision;
+
   private final StoredQueueGroup before;
 
   /** The topics that the group reads on the source. */
@@ -80,7 +83,11 @@ public final class QueuePlan {
     status = MirrorGroup.newBuilder().setGroup(name).setQueue(true).addAllTopics(read);
   }
 
-  /** Returns the command that brings the group up to date, if it needs one. Call it once. */
+  /**
+   * Returns the command that brings the group up to date, if it needs one. Call it once.
+   *
+   * @param reports from before the source's answer, so that it covers all their records
+   */
   public Optional<MetadataCommand> follow(MirrorReports reports) {
     raise(MirrorGroupState.MIRROR_GROUP_STATE_READY, "it continues at its oldest unfinished job");
     Map<String, StoredQueue> queues = new TreeMap<>();
@@ -155,23 +162,22 @@ public final class QueuePlan {
     for (int number = 0; number < topic.partitions().size(); number++) {
       QueuePartition there = partitions.getOrDefault(number, QueuePartition.getDefaultInstance());
       QueueStart kept = copy == null ? QueueStart.getDefaultInstance() : copy.start(number);
-      // A start at the end is taken once. If it moved on with the end, it would pass new jobs.
-      OptionalLong found =
-          copy != null && there.getOldestOffset() == SourceQueues.LATEST
-              ? OptionalLong.of(kept.getOffset())
-              : offsetOf(there, reports.current(topic, number));
+      MirrorReport report = reports.current(topic, number);
+      OptionalLong found = offsetOf(there, report, kept);
       long offset = found.orElse(kept.getOffset());
       queue.addStarts(
           offset == kept.getOffset() ? kept : QueueStart.newBuilder().setOffset(offset).build());
-      isRecent &= Completeness.isRecent(reports.current(topic, number));
       unknown += found.isEmpty() ? 1 : 0;
-      behind += topic.isMirrored() && offset < there.getOldestOffset() ? 1 : 0;
+      if (topic.isMirrored() && report != null && offset == report.getState().getCopiedOffset()) {
+        isRecent &= !lags(report);
+        behind += offset < there.getOldestOffset() || lags(report) ? 1 : 0;
+      }
     }
     if (unknown + behind > 0) {
       String why =
           unknown > 0
               ? "a partition does not answer or is not compared yet"
-              : "its position is beyond the copied records";
+              : "the copied records have not reached its position";
       raise(MirrorGroupState.MIRROR_GROUP_STATE_WAITING, why);
       if (unknown > 0 || !isRecent) {
         gap(BEHIND, topic.name(), why);
@@ -197,18 +203,40 @@ public final class QueuePlan {
                 .setConfigured(old != null && old.origin().getConfigured()));
   }
 
-  /** Offsets behind the copy belong to other jobs after a promotion, so no position passes it. */
-  private static OptionalLong offsetOf(QueuePartition there, @Nullable MirrorReport report) {
-    boolean isLatest = there.getOldestOffset() == SourceQueues.LATEST;
+  /**
+   * Offsets behind the copy belong to other jobs after a promotion, so no position passes it.
+   *
+   * @param kept the start that the mirror has set before; without an id if it has set none
+   */
+  private OptionalLong offsetOf(
+      QueuePartition there, @Nullable MirrorReport report, QueueStart kept) {
     if (there.hasFailure()
         || report == null
-        || (report.getState().getOn()
-            && (!report.getVerified() || (isLatest && !report.hasLagMs())))) {
+        || (report.getState().getOn() && !report.getVerified())) {
       return OptionalLong.empty();
     }
     long copiedOffset = report.getState().getCopiedOffset();
-    return OptionalLong.of(
-        isLatest ? copiedOffset : Math.min(Math.max(0, there.getOldestOffset()), copiedOffset));
+    long offset = Math.max(0, there.getOldestOffset());
+    if (there.getOldestOffset() == SourceQueues.LATEST) {
+      if (kept.getId() == 0 && lags(report)) {
+        return OptionalLong.empty();
+      }
+      // The end is taken once. A start that moved on with it would pass new jobs.
+      offset = kept.getId() == 0 ? copiedOffset : kept.getOffset();
+    } else if (sourceRevision == 0 && there.hasStats()) {
+      // Kafka's stored start lacks the last acknowledgement, which only its lag shows. Without a
+      // lag, all is finished. That position holds while the lag is just the records after it.
+      long finished = copiedOffset - there.getStats().getBacklog();
+      offset =
+          finished == copiedOffset || finished == kept.getOffset()
+              ? Math.max(offset, finished)
+              : offset;
+    }
+    return OptionalLong.of(Math.min(offset, copiedOffset));
+  }
+
+  private static boolean lags(MirrorReport report) {
+    return report.getState().getOn() && !Completeness.isRecent(report);
   }
 
   private void configure(StoredQueueGroup.Builder next) {

@@ -84,6 +84,23 @@ class QueuePlanTest {
   }
 
   @Test
+  void kafkasLagShowsJobsThatItsStartDoesNot() {
+    source.clearEtag();
+    there.getStatsBuilder().setBacklog(1);
+    assertThat(offsetAfterRound()).as("any job may be the unfinished one").isEqualTo(4);
+
+    there.getStatsBuilder().setBacklog(0);
+    assertThat(offsetAfterRound()).isEqualTo(10);
+
+    copiedOffset = 13;
+    there.getStatsBuilder().setBacklog(3);
+    assertThat(offsetAfterRound()).as("after three new jobs").isEqualTo(10);
+
+    there.getStatsBuilder().setBacklog(9);
+    assertThat(offsetAfterRound()).as("after a reset").isEqualTo(4);
+  }
+
+  @Test
   void aStartAtTheEndDoesNotPassLaterJobs() {
     there.setOldestOffset(SourceQueues.LATEST);
     assertThat(offsetAfterRound()).isEqualTo(10);
