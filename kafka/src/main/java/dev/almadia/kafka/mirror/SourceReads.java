@@ -55,6 +55,15 @@ final class SourceReads {
 
   private static final int QUOTA_BYTES_MIN = 16 << 10;
 
+  /**
+   * Kafka drops a whole answer that passes the quota, so large ones leave much of it unused. Still
+   * smaller ones would waste a quota of requests.
+   */
+  private static final int AFTER_EMPTY_BYTES = 256 << 10;
+
+  /** Each answer without a long pause lets the next one grow by this part. */
+  private static final int GROWTH_DIVISOR = 32;
+
   /** An empty answer is asked for again this long. Kafka measures a quota over 11 s. */
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -80,8 +89,10 @@ final class SourceReads {
             reply -> {
               FetchResponseData answer = ((FetchResponse) reply.response()).data();
               int pauseMs = answer.throttleTimeMs();
-              fitToQuota(bytes, answer);
-              if (pauseMs <= 0 || !answer.responses().isEmpty() || answer.errorCode() != 0) {
+              boolean isEmptied =
+                  pauseMs > 0 && answer.responses().isEmpty() && answer.errorCode() == 0;
+              fitToQuota(bytes, pauseMs, isEmptied);
+              if (!isEmptied) {
                 return resultsOf(reads, answer, reply.connection());
               }
               if (System.nanoTime() - untilNanos < 0) {
@@ -96,11 +107,13 @@ final class SourceReads {
             });
   }
 
-  private void fitToQuota(int askedBytes, FetchResponseData answer) {
-    if (answer.throttleTimeMs() > PAUSE_MS_MAX) {
-      quotaBytes = Math.max(QUOTA_BYTES_MIN, askedBytes * PAUSE_MS_MAX / answer.throttleTimeMs());
-    } else if (answer.throttleTimeMs() < PAUSE_MS_MAX / 2 && askedBytes == quotaBytes) {
-      quotaBytes = 2L * askedBytes;
+  private void fitToQuota(long askedBytes, int pauseMs, boolean isEmptied) {
+    if (isEmptied && askedBytes > AFTER_EMPTY_BYTES) {
+      quotaBytes = AFTER_EMPTY_BYTES;
+    } else if (pauseMs > PAUSE_MS_MAX) {
+      quotaBytes = Math.max(QUOTA_BYTES_MIN, askedBytes * PAUSE_MS_MAX / pauseMs);
+    } else if (!isEmptied && askedBytes == quotaBytes) {
+      quotaBytes = askedBytes + askedBytes / GROWTH_DIVISOR;
     }
   }
 

@@ -85,7 +85,7 @@ class SourceAnswersTest {
   void aFetchThatAQuotaHasEmptiedIsRepeated() throws Exception {
     serveFetches(new FetchResponseData().setThrottleTimeMs(1), served());
 
-    assertThat(fetch(new SourceReads(calls), 0)).isInstanceOf(Fetched.Records.class);
+    assertThat(fetch(new SourceReads(calls), 0)).isInstanceOf(Fetched.Records.class); assertThat(askedBytes).containsExactly(MIB, MIB / 4);
   }
 
   @Test
@@ -98,7 +98,7 @@ class SourceAnswersTest {
     fetch(reads, 1);
     fetch(reads, 1);
 
-    assertThat(askedBytes).containsExactly(MIB, MIB / 16, MIB / 8);
+    assertThat(askedBytes).containsExactly(MIB, 64 << 10, 66 << 10);
   }
 
   @Test
