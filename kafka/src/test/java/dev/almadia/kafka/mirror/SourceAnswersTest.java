@@ -85,7 +85,8 @@ class SourceAnswersTest {
   void aFetchThatAQuotaHasEmptiedIsRepeated() throws Exception {
     serveFetches(new FetchResponseData().setThrottleTimeMs(1), served());
 
-    assertThat(fetch(new SourceReads(calls), 0)).isInstanceOf(Fetched.Records.class); assertThat(askedBytes).containsExactly(MIB, MIB / 4);
+    assertThat(fetch(new SourceReads(calls), 0)).isInstanceOf(Fetched.Records.class);
+    assertThat(askedBytes).containsExactly(MIB, MIB / 4);
   }
 
   @Test

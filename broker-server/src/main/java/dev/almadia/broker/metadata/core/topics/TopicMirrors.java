@@ -43,7 +43,7 @@ public final class TopicMirrors {
 
     public boolean hasLabel(String key) {
       String prefix = TopicLabels.KAFKA_PREFIX;
-      return key.startsWith(prefix) && !key.startsWith(prefix + SCHEMA_CONFIGS)
+      return (key.startsWith(prefix) && !key.startsWith(prefix + SCHEMA_CONFIGS))
           ? isCopied(key.substring(prefix.length()))
           : this == WHOLE;
     }
