@@ -64,7 +64,9 @@ public final class KafkaBatchFilter {
     if (records == null) {
       throw new CodecException("its records are too large once decompressed");
     }
-    KafkaBatch rebuilt = withRecords(batch, records.array(), records.limit());
+    byte[] plain = new byte[records.remaining()];
+    records.get(plain);
+    KafkaBatch rebuilt = withRecords(batch, plain, plain.length);
     rebuilt.renewCrc();
     return rebuilt;
   }
