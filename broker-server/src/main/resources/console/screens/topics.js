@@ -98,7 +98,15 @@ function topicTable(page) {
 }
 
 /** @type {Record<string, Tone | undefined>} */
-const MIRROR_TONES = { following: 'good', stopped: 'bad', skipped: 'warn', blocked: 'bad', behind: 'warn', ready: 'good', 'not copied': 'bad' };
+const MIRROR_TONES = {
+  following: 'good',
+  stopped: 'bad',
+  skipped: 'warn',
+  blocked: 'bad',
+  behind: 'warn',
+  ready: 'good',
+  'not copied': 'bad',
+};
 
 /** @param {Api.MirrorTopic} row */
 const stateOf = (row) => enumWords(row.state?.replace('MIRROR_', ''));
@@ -156,7 +164,11 @@ function MirrorCard({ mirror = '' }) {
       paged(`mirror-${mirror}`, topics, mirrorTable),
       completeness?.gaps && paged(`gaps-${mirror}`, completeness.gaps, gapTable),
       groups && paged(`groups-${mirror}`, groups, sourceGroupTable),
-      div({ class: 'stack padded' }, completeness ? copyVerdict(completeness) : noteList(notes), commandBox(almadiaLine('mirrors describe', [mirror]))),
+      div(
+        { class: 'stack padded' },
+        completeness ? copyVerdict(completeness) : noteList(notes),
+        commandBox(almadiaLine('mirrors describe', [mirror])),
+      ),
     ]),
   );
 }
