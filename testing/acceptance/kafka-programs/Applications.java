@@ -31,11 +31,12 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Ten applications, each with its own user, topics, group, ACLs and quota. The arguments are the CA's
- * file and the start of all passwords. Each line of input is a command, answered by "done".
+ * Ten applications, each with its own user, topics, group, ACLs and quota. The arguments are the
+ * CA's file and the start of all passwords. Each line of input is a command, answered by "done".
  */
 public final class Applications {
-  private static final List<String> NAMES = IntStream.range(0, 10).mapToObj(n -> "app" + n).toList();
+  private static final List<String> NAMES =
+      IntStream.range(0, 10).mapToObj(n -> "app" + n).toList();
 
   private final Map<String, List<Thread>> running = new ConcurrentHashMap<>();
   private final String ca;
@@ -75,9 +76,13 @@ public final class Applications {
 
   private void prepare(String servers) throws Exception {
     List<AclBinding> acls = new ArrayList<>();
-    for (String rule : List.of("mirror ALLOW READ TOPIC LITERAL *", "mirror ALLOW DESCRIBE_CONFIGS TOPIC LITERAL *",
-        "mirror ALLOW DESCRIBE GROUP LITERAL *", "mirror ALLOW DESCRIBE CLUSTER LITERAL kafka-cluster",
-        "mirror ALLOW DESCRIBE_CONFIGS CLUSTER LITERAL kafka-cluster")) {
+    for (String rule :
+        List.of(
+            "mirror ALLOW READ TOPIC LITERAL *",
+            "mirror ALLOW DESCRIBE_CONFIGS TOPIC LITERAL *",
+            "mirror ALLOW DESCRIBE GROUP LITERAL *",
+            "mirror ALLOW DESCRIBE CLUSTER LITERAL kafka-cluster",
+            "mirror ALLOW DESCRIBE_CONFIGS CLUSTER LITERAL kafka-cluster")) {
       acls.add(acl(rule));
     }
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers))) {
@@ -86,9 +91,20 @@ public final class Applications {
       for (String name : NAMES) {
         addUser(admin, name);
         setQuota(admin, name, "producer_byte_rate", 100_000 + NAMES.indexOf(name));
-        admin.createTopics(List.of(new NewTopic(name + ".events", 2, (short) 1), new NewTopic(name + ".audit", 1, (short) 1))).all().get();
-        for (String rule : List.of("@ ALLOW READ TOPIC PREFIXED @.", "@ ALLOW WRITE TOPIC PREFIXED @.", "@ DENY ALL TOPIC LITERAL @.audit",
-            "@ ALLOW READ GROUP LITERAL @", "@ ALLOW WRITE TRANSACTIONAL_ID LITERAL @")) {
+        admin
+            .createTopics(
+                List.of(
+                    new NewTopic(name + ".events", 2, (short) 1),
+                    new NewTopic(name + ".audit", 1, (short) 1)))
+            .all()
+            .get();
+        for (String rule :
+            List.of(
+                "@ ALLOW READ TOPIC PREFIXED @.",
+                "@ ALLOW WRITE TOPIC PREFIXED @.",
+                "@ DENY ALL TOPIC LITERAL @.audit",
+                "@ ALLOW READ GROUP LITERAL @",
+                "@ ALLOW WRITE TRANSACTIONAL_ID LITERAL @")) {
           acls.add(acl(rule.replace("@", name)));
         }
       }
@@ -99,19 +115,30 @@ public final class Applications {
   private static AclBinding acl(String rule) {
     String[] words = rule.split(" ");
     return new AclBinding(
-        new ResourcePattern(ResourceType.valueOf(words[3]), words[5], PatternType.valueOf(words[4])),
-        new AccessControlEntry("User:" + words[0], "*", AclOperation.valueOf(words[2]), AclPermissionType.valueOf(words[1])));
+        new ResourcePattern(
+            ResourceType.valueOf(words[3]), words[5], PatternType.valueOf(words[4])),
+        new AccessControlEntry(
+            "User:" + words[0],
+            "*",
+            AclOperation.valueOf(words[2]),
+            AclPermissionType.valueOf(words[1])));
   }
 
   private void addUser(Admin admin, String name) throws Exception {
     var scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
-    admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(name, scram, secret + name))).all().get();
+    admin
+        .alterUserScramCredentials(
+            List.of(new UserScramCredentialUpsertion(name, scram, secret + name)))
+        .all()
+        .get();
   }
 
   private static void setQuota(Admin admin, String user, String key, double rate) throws Exception {
     Map<String, String> entity = new HashMap<>();
     entity.put(ClientQuotaEntity.USER, user);
-    var change = new ClientQuotaAlteration(new ClientQuotaEntity(entity), List.of(new ClientQuotaAlteration.Op(key, rate)));
+    var change =
+        new ClientQuotaAlteration(
+            new ClientQuotaEntity(entity), List.of(new ClientQuotaAlteration.Op(key, rate)));
     admin.alterClientQuotas(List.of(change)).all().get();
   }
 
@@ -122,21 +149,25 @@ public final class Applications {
     settings.put("ssl.truststore.type", "PEM");
     settings.put("ssl.truststore.location", ca);
     settings.put("sasl.mechanism", "SCRAM-SHA-512");
-    settings.put("sasl.jaas.config",
-        "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"%s\" password=\"%s\";".formatted(name, secret + name));
+    settings.put(
+        "sasl.jaas.config",
+        "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"%s\" password=\"%s\";"
+            .formatted(name, secret + name));
     return settings;
   }
 
   private void start(String kind, Work work) {
     running.put(kind, new ArrayList<>());
     for (String name : NAMES) {
-      Thread thread = new Thread(() -> {
-        try {
-          work.run(name);
-        } catch (Exception e) {
-          throw new IllegalStateException(name, e);
-        }
-      });
+      Thread thread =
+          new Thread(
+              () -> {
+                try {
+                  work.run(name);
+                } catch (Exception e) {
+                  throw new IllegalStateException(name, e);
+                }
+              });
       running.get(kind).add(thread);
       thread.start();
     }
@@ -154,7 +185,8 @@ public final class Applications {
     if (isTransactional) {
       settings.put("transactional.id", name);
     }
-    try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (var producer =
+        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       if (isTransactional) {
         producer.initTransactions();
       }
@@ -175,11 +207,21 @@ public final class Applications {
 
   private void consume(String name, String servers) {
     Map<String, Object> settings = login(name, servers);
-    settings.putAll(Map.of("group.id", name, "auto.offset.reset", "earliest", "isolation.level", "read_committed"));
-    try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+    settings.putAll(
+        Map.of(
+            "group.id",
+            name,
+            "auto.offset.reset",
+            "earliest",
+            "isolation.level",
+            "read_committed"));
+    try (var consumer =
+        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(List.of(name + ".events"));
       while (running.containsKey("consumers")) {
-        consumer.poll(Duration.ofMillis(500)).forEach(one -> System.out.println("read " + name + " " + one.value()));
+        consumer
+            .poll(Duration.ofMillis(500))
+            .forEach(one -> System.out.println("read " + name + " " + one.value()));
       }
     }
   }
@@ -188,7 +230,11 @@ public final class Applications {
   private void printRights(String servers) throws Exception {
     for (String name : NAMES) {
       try (Admin admin = Admin.create(login(name, servers))) {
-        admin.listTopics().names().get().forEach(topic -> System.out.println("sees " + name + " " + topic));
+        admin
+            .listTopics()
+            .names()
+            .get()
+            .forEach(topic -> System.out.println("sees " + name + " " + topic));
       }
     }
   }
