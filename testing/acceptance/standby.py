@@ -18,7 +18,7 @@ EVENTS = [f"events-{each}" for each in FORMATS]
 CUT_EVENTS = "cut-avro"
 SKIP = 1_000_000
 # Compressed, these records fit the topic's limit. Uncompressed, they are four times as large.
-LOGS, LOG_BYTES, LIMIT_BYTES = 20_000, 200, 1_000_000
+LOGS, LOG_BYTES, LIMIT_BYTES = 20_000, 200, 1 << 20
 
 
 def url(site: KafkaCluster) -> str:
@@ -61,7 +61,7 @@ def work(site: KafkaCluster, expected: range) -> None:
     """Finishes all jobs of the queue, and reads all new records as a consumer group."""
     def post(path: str) -> list[bytes]:
         with urllib.request.urlopen(f"{url(site)}/v1/topics/jobs/queues/mail/{path}", b"", 60) as reply:
-            return list(reply)
+            return [line for line in reply if b'"lease"' in line]
 
     done: list[int] = []
     while jobs := post(f"receive?count=20&wait={30 if len(done) < len(expected) else 2}s"):
