@@ -111,11 +111,13 @@ class GetGroupResponse(_message.Message):
     def __init__(self, group: _Optional[_Union[Group, _Mapping]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class Group(_message.Message):
-    __slots__ = ["coordinator_broker_id", "create_time", "group", "kafka_protocol_type", "members", "partitions", "paused_until", "state"]
+    __slots__ = ["coordinator_broker_id", "create_time", "group", "kafka_heartbeat_interval_ms", "kafka_protocol_type", "kafka_session_timeout_ms", "members", "partitions", "paused_until", "state"]
     COORDINATOR_BROKER_ID_FIELD_NUMBER: _ClassVar[int]
     CREATE_TIME_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
+    KAFKA_HEARTBEAT_INTERVAL_MS_FIELD_NUMBER: _ClassVar[int]
     KAFKA_PROTOCOL_TYPE_FIELD_NUMBER: _ClassVar[int]
+    KAFKA_SESSION_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     PAUSED_UNTIL_FIELD_NUMBER: _ClassVar[int]
@@ -123,12 +125,14 @@ class Group(_message.Message):
     coordinator_broker_id: int
     create_time: _timestamp_pb2.Timestamp
     group: str
+    kafka_heartbeat_interval_ms: int
     kafka_protocol_type: str
+    kafka_session_timeout_ms: int
     members: _containers.RepeatedCompositeFieldContainer[GroupMember]
     partitions: _containers.RepeatedCompositeFieldContainer[GroupPartition]
     paused_until: _timestamp_pb2.Timestamp
     state: GroupState
-    def __init__(self, group: _Optional[str] = ..., state: _Optional[_Union[GroupState, str]] = ..., members: _Optional[_Iterable[_Union[GroupMember, _Mapping]]] = ..., partitions: _Optional[_Iterable[_Union[GroupPartition, _Mapping]]] = ..., coordinator_broker_id: _Optional[int] = ..., paused_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., kafka_protocol_type: _Optional[str] = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., state: _Optional[_Union[GroupState, str]] = ..., members: _Optional[_Iterable[_Union[GroupMember, _Mapping]]] = ..., partitions: _Optional[_Iterable[_Union[GroupPartition, _Mapping]]] = ..., coordinator_broker_id: _Optional[int] = ..., paused_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., kafka_protocol_type: _Optional[str] = ..., kafka_session_timeout_ms: _Optional[int] = ..., kafka_heartbeat_interval_ms: _Optional[int] = ...) -> None: ...
 
 class GroupLag(_message.Message):
     __slots__ = ["bytes", "failure", "high_watermark", "log_start_offset", "lost_records", "records", "time_ms"]
@@ -173,9 +177,10 @@ class GroupMember(_message.Message):
     def __init__(self, member_id: _Optional[str] = ..., member_name: _Optional[str] = ..., state: _Optional[_Union[MemberState, str]] = ..., broker_id: _Optional[int] = ..., zone: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., topic_glob: _Optional[str] = ..., partitions: _Optional[int] = ..., join_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., delivery: _Optional[_Union[_consume_pb2.DeliveryMode, str]] = ...) -> None: ...
 
 class GroupPartition(_message.Message):
-    __slots__ = ["commit_time", "committed_offset", "lag", "member_id", "next_delivered_offset", "next_member_id", "note", "reason", "source"]
+    __slots__ = ["commit_time", "committed_offset", "copied", "lag", "member_id", "next_delivered_offset", "next_member_id", "note", "reason", "source"]
     COMMITTED_OFFSET_FIELD_NUMBER: _ClassVar[int]
     COMMIT_TIME_FIELD_NUMBER: _ClassVar[int]
+    COPIED_FIELD_NUMBER: _ClassVar[int]
     LAG_FIELD_NUMBER: _ClassVar[int]
     MEMBER_ID_FIELD_NUMBER: _ClassVar[int]
     NEXT_DELIVERED_OFFSET_FIELD_NUMBER: _ClassVar[int]
@@ -185,6 +190,7 @@ class GroupPartition(_message.Message):
     SOURCE_FIELD_NUMBER: _ClassVar[int]
     commit_time: _timestamp_pb2.Timestamp
     committed_offset: int
+    copied: bool
     lag: GroupLag
     member_id: str
     next_delivered_offset: int
@@ -192,7 +198,7 @@ class GroupPartition(_message.Message):
     note: str
     reason: _consume_pb2.WaitReason
     source: _record_pb2.TopicPartition
-    def __init__(self, source: _Optional[_Union[_record_pb2.TopicPartition, _Mapping]] = ..., committed_offset: _Optional[int] = ..., commit_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., note: _Optional[str] = ..., member_id: _Optional[str] = ..., next_member_id: _Optional[str] = ..., next_delivered_offset: _Optional[int] = ..., reason: _Optional[_Union[_consume_pb2.WaitReason, str]] = ..., lag: _Optional[_Union[GroupLag, _Mapping]] = ...) -> None: ...
+    def __init__(self, source: _Optional[_Union[_record_pb2.TopicPartition, _Mapping]] = ..., committed_offset: _Optional[int] = ..., commit_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., note: _Optional[str] = ..., member_id: _Optional[str] = ..., next_member_id: _Optional[str] = ..., next_delivered_offset: _Optional[int] = ..., reason: _Optional[_Union[_consume_pb2.WaitReason, str]] = ..., lag: _Optional[_Union[GroupLag, _Mapping]] = ..., copied: bool = ...) -> None: ...
 
 class GroupSummary(_message.Message):
     __slots__ = ["coordinator_broker_id", "group", "kafka_protocol_type", "lag", "members", "partitions", "state"]

@@ -5,6 +5,15 @@ from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
+MIRROR_GAP_KIND_BEHIND: MirrorGapKind
+MIRROR_GAP_KIND_BLOCKED: MirrorGapKind
+MIRROR_GAP_KIND_LEFT_OUT: MirrorGapKind
+MIRROR_GAP_KIND_UNSPECIFIED: MirrorGapKind
+MIRROR_GROUP_STATE_MOVED: MirrorGroupState
+MIRROR_GROUP_STATE_NOT_COPIED: MirrorGroupState
+MIRROR_GROUP_STATE_READY: MirrorGroupState
+MIRROR_GROUP_STATE_UNSPECIFIED: MirrorGroupState
+MIRROR_GROUP_STATE_WAITING: MirrorGroupState
 MIRROR_TOPIC_STATE_FOLLOWING: MirrorTopicState
 MIRROR_TOPIC_STATE_PROMOTED: MirrorTopicState
 MIRROR_TOPIC_STATE_PROMOTING: MirrorTopicState
@@ -45,24 +54,30 @@ class DeleteMirrorResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class DescribeMirrorRequest(_message.Message):
-    __slots__ = ["mirror", "partitions", "topics"]
+    __slots__ = ["fresh", "mirror", "partitions", "topics"]
+    FRESH_FIELD_NUMBER: _ClassVar[int]
     MIRROR_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
+    fresh: bool
     mirror: str
     partitions: bool
     topics: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, mirror: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., partitions: bool = ...) -> None: ...
+    def __init__(self, mirror: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., partitions: bool = ..., fresh: bool = ...) -> None: ...
 
 class DescribeMirrorResponse(_message.Message):
-    __slots__ = ["mirror", "notes", "topics"]
+    __slots__ = ["completeness", "groups", "mirror", "notes", "topics"]
+    COMPLETENESS_FIELD_NUMBER: _ClassVar[int]
+    GROUPS_FIELD_NUMBER: _ClassVar[int]
     MIRROR_FIELD_NUMBER: _ClassVar[int]
     NOTES_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
+    completeness: MirrorCompleteness
+    groups: _containers.RepeatedCompositeFieldContainer[MirrorGroup]
     mirror: Mirror
     notes: _containers.RepeatedCompositeFieldContainer[MirrorNote]
     topics: _containers.RepeatedCompositeFieldContainer[MirrorTopic]
-    def __init__(self, mirror: _Optional[_Union[Mirror, _Mapping]] = ..., topics: _Optional[_Iterable[_Union[MirrorTopic, _Mapping]]] = ..., notes: _Optional[_Iterable[_Union[MirrorNote, _Mapping]]] = ...) -> None: ...
+    def __init__(self, mirror: _Optional[_Union[Mirror, _Mapping]] = ..., topics: _Optional[_Iterable[_Union[MirrorTopic, _Mapping]]] = ..., notes: _Optional[_Iterable[_Union[MirrorNote, _Mapping]]] = ..., completeness: _Optional[_Union[MirrorCompleteness, _Mapping]] = ..., groups: _Optional[_Iterable[_Union[MirrorGroup, _Mapping]]] = ...) -> None: ...
 
 class ListMirrorsRequest(_message.Message):
     __slots__ = ()
@@ -75,7 +90,7 @@ class ListMirrorsResponse(_message.Message):
     def __init__(self, mirrors: _Optional[_Iterable[_Union[Mirror, _Mapping]]] = ...) -> None: ...
 
 class Mirror(_message.Message):
-    __slots__ = ["bootstrap_servers", "bytes_per_second", "mirror", "mirror_id", "source", "source_cluster_id", "topics"]
+    __slots__ = ["bootstrap_servers", "bytes_per_second", "mirror", "mirror_id", "source", "source_cluster_id", "topics", "whole"]
     BOOTSTRAP_SERVERS_FIELD_NUMBER: _ClassVar[int]
     BYTES_PER_SECOND_FIELD_NUMBER: _ClassVar[int]
     MIRROR_FIELD_NUMBER: _ClassVar[int]
@@ -83,6 +98,7 @@ class Mirror(_message.Message):
     SOURCE_CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     SOURCE_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
+    WHOLE_FIELD_NUMBER: _ClassVar[int]
     bootstrap_servers: str
     bytes_per_second: int
     mirror: str
@@ -90,7 +106,44 @@ class Mirror(_message.Message):
     source: str
     source_cluster_id: str
     topics: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, mirror: _Optional[str] = ..., bootstrap_servers: _Optional[str] = ..., source: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., bytes_per_second: _Optional[int] = ..., source_cluster_id: _Optional[str] = ..., mirror_id: _Optional[int] = ...) -> None: ...
+    whole: bool
+    def __init__(self, mirror: _Optional[str] = ..., bootstrap_servers: _Optional[str] = ..., source: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., bytes_per_second: _Optional[int] = ..., source_cluster_id: _Optional[str] = ..., mirror_id: _Optional[int] = ..., whole: bool = ...) -> None: ...
+
+class MirrorCompleteness(_message.Message):
+    __slots__ = ["complete", "gaps", "omitted"]
+    COMPLETE_FIELD_NUMBER: _ClassVar[int]
+    GAPS_FIELD_NUMBER: _ClassVar[int]
+    OMITTED_FIELD_NUMBER: _ClassVar[int]
+    complete: bool
+    gaps: _containers.RepeatedCompositeFieldContainer[MirrorGap]
+    omitted: int
+    def __init__(self, complete: bool = ..., gaps: _Optional[_Iterable[_Union[MirrorGap, _Mapping]]] = ..., omitted: _Optional[int] = ...) -> None: ...
+
+class MirrorGap(_message.Message):
+    __slots__ = ["group", "kind", "note", "topic"]
+    GROUP_FIELD_NUMBER: _ClassVar[int]
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    NOTE_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    group: str
+    kind: MirrorGapKind
+    note: MirrorNote
+    topic: str
+    def __init__(self, kind: _Optional[_Union[MirrorGapKind, str]] = ..., topic: _Optional[str] = ..., note: _Optional[_Union[MirrorNote, _Mapping]] = ..., group: _Optional[str] = ...) -> None: ...
+
+class MirrorGroup(_message.Message):
+    __slots__ = ["group", "queue", "reason", "state", "topics"]
+    GROUP_FIELD_NUMBER: _ClassVar[int]
+    QUEUE_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    TOPICS_FIELD_NUMBER: _ClassVar[int]
+    group: str
+    queue: bool
+    reason: str
+    state: MirrorGroupState
+    topics: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, group: _Optional[str] = ..., queue: bool = ..., state: _Optional[_Union[MirrorGroupState, str]] = ..., reason: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class MirrorNote(_message.Message):
     __slots__ = ["code", "message"]
@@ -159,12 +212,14 @@ class PromoteTopicsResponse(_message.Message):
     def __init__(self, topics: _Optional[_Iterable[_Union[MirrorTopic, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class UpdateMirrorRequest(_message.Message):
-    __slots__ = ["adopt", "mirror"]
+    __slots__ = ["adopt", "copy_anew", "mirror"]
     ADOPT_FIELD_NUMBER: _ClassVar[int]
+    COPY_ANEW_FIELD_NUMBER: _ClassVar[int]
     MIRROR_FIELD_NUMBER: _ClassVar[int]
     adopt: bool
+    copy_anew: str
     mirror: Mirror
-    def __init__(self, mirror: _Optional[_Union[Mirror, _Mapping]] = ..., adopt: bool = ...) -> None: ...
+    def __init__(self, mirror: _Optional[_Union[Mirror, _Mapping]] = ..., adopt: bool = ..., copy_anew: _Optional[str] = ...) -> None: ...
 
 class UpdateMirrorResponse(_message.Message):
     __slots__ = ["mirror", "topics"]
@@ -199,6 +254,12 @@ class VerifyMirrorResponse(_message.Message):
     records: int
     undecided_records: int
     def __init__(self, next_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., records: _Optional[int] = ..., difference: _Optional[str] = ..., undecided_records: _Optional[int] = ...) -> None: ...
+
+class MirrorGapKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+
+class MirrorGroupState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
 
 class MirrorTopicState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()

@@ -119,7 +119,8 @@ class MirrorServiceServicer(object):
 
     def PromoteTopics(self, request, context):
         """Makes topics writable, all or none. Unless it is forced, it first waits until the source has been
-        quiet for 5 s and nothing is missing (MIRROR_NOT_READY). Meanwhile writes get TOPIC_PROMOTING.
+        quiet for 5 s and nothing is missing (MIRROR_NOT_READY). Meanwhile writes get TOPIC_PROMOTING,
+        and for 15 minutes after it has given up. It gives up early if the copy stays BLOCKED for 10 s.
 
         Access: CLUSTER_OPERATE
         """

@@ -154,6 +154,28 @@ class EncodeResponse(_message.Message):
     version: int
     def __init__(self, data: _Optional[_Iterable[bytes]] = ..., schema_id: _Optional[int] = ..., subject: _Optional[str] = ..., version: _Optional[int] = ..., origins_used: bool = ...) -> None: ...
 
+class ExportSchemasRequest(_message.Message):
+    __slots__ = ["etag", "has_all", "known_rows"]
+    ETAG_FIELD_NUMBER: _ClassVar[int]
+    HAS_ALL_FIELD_NUMBER: _ClassVar[int]
+    KNOWN_ROWS_FIELD_NUMBER: _ClassVar[int]
+    etag: str
+    has_all: bool
+    known_rows: int
+    def __init__(self, etag: _Optional[str] = ..., known_rows: _Optional[int] = ..., has_all: bool = ...) -> None: ...
+
+class ExportSchemasResponse(_message.Message):
+    __slots__ = ["etag", "hidden_subjects", "more", "rows"]
+    ETAG_FIELD_NUMBER: _ClassVar[int]
+    HIDDEN_SUBJECTS_FIELD_NUMBER: _ClassVar[int]
+    MORE_FIELD_NUMBER: _ClassVar[int]
+    ROWS_FIELD_NUMBER: _ClassVar[int]
+    etag: str
+    hidden_subjects: int
+    more: bool
+    rows: _containers.RepeatedCompositeFieldContainer[_record_pb2.Record]
+    def __init__(self, etag: _Optional[str] = ..., rows: _Optional[_Iterable[_Union[_record_pb2.Record, _Mapping]]] = ..., more: bool = ..., hidden_subjects: _Optional[int] = ...) -> None: ...
+
 class GetSchemaRequest(_message.Message):
     __slots__ = ["guid", "id", "include_deleted", "metadata_properties", "resolved", "serialized", "subject", "version"]
     class MetadataPropertiesEntry(_message.Message):

@@ -72,6 +72,11 @@ class SchemaServiceStub(object):
                 request_serializer=almadia_dot_v1_dot_schema__service__pb2.ImportSchemasRequest.SerializeToString,
                 response_deserializer=almadia_dot_v1_dot_schema__service__pb2.ImportSchemasResponse.FromString,
                 )
+        self.ExportSchemas = channel.unary_unary(
+                '/almadia.v1.SchemaService/ExportSchemas',
+                request_serializer=almadia_dot_v1_dot_schema__service__pb2.ExportSchemasRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_schema__service__pb2.ExportSchemasResponse.FromString,
+                )
         self.Encode = channel.unary_unary(
                 '/almadia.v1.SchemaService/Encode',
                 request_serializer=almadia_dot_v1_dot_schema__service__pb2.EncodeRequest.SerializeToString,
@@ -189,6 +194,16 @@ class SchemaServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ExportSchemas(self, request, context):
+        """Returns the registry as it is stored, for the mirror of another cluster. It leaves out the subjects
+        that the caller may not read. Applications use ListSchemas.
+
+        Access: any principal
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def Encode(self, request, context):
         """Turns JSON into keys or values of records. One document that does not match fails the call with
         SCHEMA_MISMATCH.
@@ -270,6 +285,11 @@ def add_SchemaServiceServicer_to_server(servicer, server):
                     servicer.ImportSchemas,
                     request_deserializer=almadia_dot_v1_dot_schema__service__pb2.ImportSchemasRequest.FromString,
                     response_serializer=almadia_dot_v1_dot_schema__service__pb2.ImportSchemasResponse.SerializeToString,
+            ),
+            'ExportSchemas': grpc.unary_unary_rpc_method_handler(
+                    servicer.ExportSchemas,
+                    request_deserializer=almadia_dot_v1_dot_schema__service__pb2.ExportSchemasRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_schema__service__pb2.ExportSchemasResponse.SerializeToString,
             ),
             'Encode': grpc.unary_unary_rpc_method_handler(
                     servicer.Encode,
@@ -466,6 +486,23 @@ class SchemaService(object):
         return grpc.experimental.unary_unary(request, target, '/almadia.v1.SchemaService/ImportSchemas',
             almadia_dot_v1_dot_schema__service__pb2.ImportSchemasRequest.SerializeToString,
             almadia_dot_v1_dot_schema__service__pb2.ImportSchemasResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ExportSchemas(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.SchemaService/ExportSchemas',
+            almadia_dot_v1_dot_schema__service__pb2.ExportSchemasRequest.SerializeToString,
+            almadia_dot_v1_dot_schema__service__pb2.ExportSchemasResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -126,6 +126,22 @@ class GetTransactionResponse(_message.Message):
     unreachable_broker_ids: _containers.RepeatedScalarFieldContainer[int]
     def __init__(self, transaction: _Optional[_Union[TransactionInfo, _Mapping]] = ..., unreachable_broker_ids: _Optional[_Iterable[int]] = ...) -> None: ...
 
+class ListProducerNotesRequest(_message.Message):
+    __slots__ = ["page_token"]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    page_token: str
+    def __init__(self, page_token: _Optional[str] = ...) -> None: ...
+
+class ListProducerNotesResponse(_message.Message):
+    __slots__ = ["next_page_token", "notes", "restricted"]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    NOTES_FIELD_NUMBER: _ClassVar[int]
+    RESTRICTED_FIELD_NUMBER: _ClassVar[int]
+    next_page_token: str
+    notes: _containers.RepeatedCompositeFieldContainer[ProducerNote]
+    restricted: bool
+    def __init__(self, notes: _Optional[_Iterable[_Union[ProducerNote, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., restricted: bool = ...) -> None: ...
+
 class ListTransactionsRequest(_message.Message):
     __slots__ = ["page_size", "page_token", "topic"]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
@@ -171,6 +187,16 @@ class ProduceAtomicResponse(_message.Message):
     pending: _containers.RepeatedCompositeFieldContainer[_record_pb2.TopicPartition]
     records: _containers.RepeatedCompositeFieldContainer[ReleasedRecords]
     def __init__(self, records: _Optional[_Iterable[_Union[ReleasedRecords, _Mapping]]] = ..., pending: _Optional[_Iterable[_Union[_record_pb2.TopicPartition, _Mapping]]] = ..., next_transaction: _Optional[bytes] = ...) -> None: ...
+
+class ProducerNote(_message.Message):
+    __slots__ = ["note", "producer_id", "used_ms"]
+    NOTE_FIELD_NUMBER: _ClassVar[int]
+    PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
+    USED_MS_FIELD_NUMBER: _ClassVar[int]
+    note: str
+    producer_id: str
+    used_ms: int
+    def __init__(self, producer_id: _Optional[str] = ..., note: _Optional[str] = ..., used_ms: _Optional[int] = ...) -> None: ...
 
 class ReleasedRecords(_message.Message):
     __slots__ = ["first_offset", "lost_records", "partition", "record_count", "topic"]

@@ -52,6 +52,11 @@ class TransactionServiceStub(object):
                 request_serializer=almadia_dot_v1_dot_transaction__service__pb2.ListTransactionsRequest.SerializeToString,
                 response_deserializer=almadia_dot_v1_dot_transaction__service__pb2.ListTransactionsResponse.FromString,
                 )
+        self.ListProducerNotes = channel.unary_unary(
+                '/almadia.v1.TransactionService/ListProducerNotes',
+                request_serializer=almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesResponse.FromString,
+                )
 
 
 class TransactionServiceServicer(object):
@@ -145,6 +150,16 @@ class TransactionServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListProducerNotes(self, request, context):
+        """Lists the producers' last committed notes, without fencing anyone. The records that were committed with a
+        note are readable before it is listed. Needs the feature "whole-mirrors".
+
+        Access: PRODUCER_DESCRIBE or TOPIC_WRITE or CLUSTER_DESCRIBE
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_TransactionServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -177,6 +192,11 @@ def add_TransactionServiceServicer_to_server(servicer, server):
                     servicer.ListTransactions,
                     request_deserializer=almadia_dot_v1_dot_transaction__service__pb2.ListTransactionsRequest.FromString,
                     response_serializer=almadia_dot_v1_dot_transaction__service__pb2.ListTransactionsResponse.SerializeToString,
+            ),
+            'ListProducerNotes': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListProducerNotes,
+                    request_deserializer=almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -295,5 +315,22 @@ class TransactionService(object):
         return grpc.experimental.unary_unary(request, target, '/almadia.v1.TransactionService/ListTransactions',
             almadia_dot_v1_dot_transaction__service__pb2.ListTransactionsRequest.SerializeToString,
             almadia_dot_v1_dot_transaction__service__pb2.ListTransactionsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListProducerNotes(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.TransactionService/ListProducerNotes',
+            almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesRequest.SerializeToString,
+            almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
