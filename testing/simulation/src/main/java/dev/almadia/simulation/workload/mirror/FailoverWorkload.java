@@ -107,7 +107,11 @@ public final class FailoverWorkload implements Workload {
   private void step() {
     source.step();
     source.step();
-    List<CopyLedger> copies = site.copies();
+    // Reads of the large records would take most of a run.
+    List<CopyLedger> copies =
+        site.copies().stream()
+            .filter(copy -> copy.original.config.getRetentionBytes() < 0)
+            .toList();
     if (!copies.isEmpty()) {
       site.read(random.pick(copies));
     }

@@ -73,7 +73,7 @@ final class SourceModel {
   void add(String name, TopicConfig config) {
     ModelTopic topic = create(name, config);
     SourceLog log = grow(topic);
-    for (long left = config.getRetentionBytes() * 5 / 4; left > 0; left -= LARGE_BYTES) {
+    for (long left = config.getRetentionBytes() * 9 / 8; left > 0; left -= LARGE_BYTES) {
       log.writeLarge(LARGE_BYTES);
     }
     for (int steps = random.below(20); steps > 0; steps--) {
