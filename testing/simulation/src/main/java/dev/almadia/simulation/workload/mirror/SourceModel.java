@@ -73,7 +73,8 @@ final class SourceModel {
   void add(String name, TopicConfig config) {
     ModelTopic topic = create(name, config);
     SourceLog log = grow(topic);
-    for (long left = config.getRetentionBytes() * 9 / 8; left > 0; left -= LARGE_BYTES) {
+    // A mirror joins batches into entries of up to half the limit, and only whole ones are trimmed.
+    for (long left = config.getRetentionBytes() * 3 / 2; left > 0; left -= LARGE_BYTES) {
       log.writeLarge(LARGE_BYTES);
     }
     for (int steps = random.below(20); steps > 0; steps--) {

@@ -59,7 +59,11 @@ final class SourceSettings {
           .setRetentionGroup(SourceModel.STAYS)
           .setRetentionGroupMaxBytes(random.pick(List.of(-1, LIMIT_BYTES)));
     }
-    return config.build();
+    // Another limit would excuse what the limit on bytes removes.
+    return (config.getRetentionBytes() > 0
+            ? config.setRetentionTimeMs(-1).setRetentionRecords(-1)
+            : config)
+        .build();
   }
 
   /** The settings that a mirror of such a source must copy. */
