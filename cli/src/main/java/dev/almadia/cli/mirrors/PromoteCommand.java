@@ -60,8 +60,8 @@ final class PromoteCommand extends MirrorCommand {
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
       description =
-          "Then give up with exit code 6, and promote nothing; from 6s to 1h (default 10m)")
-  private Duration limit = Duration.ofMinutes(10);
+          "Then give up with exit code 6, and promote nothing; from 6s to 1h (default 1m)")
+  private Duration limit = Duration.ofMinutes(1);
 
   @Option(names = "--yes", description = "Do not ask")
   private boolean yes;
