@@ -86,7 +86,7 @@ ADVICE = {
     "MIRROR_NOT_FOUND": "check the names with `almadia mirrors list` and `almadia mirrors describe`",
     "MIRROR_EXISTS": "change it with `almadia mirrors alter`, or choose another name",
     "TOPIC_MIRRORED": "`almadia mirrors describe` shows whether it has caught up",
-    "TOPIC_PROMOTING": "stop or move the producers that still write to the source",
+    "TOPIC_PROMOTING": "stop or move the producers that still write to the source, and repeat a promotion that has given up",
     "MIRROR_SOURCE_UNAVAILABLE": "fix that cause, and repeat the command",
-    "MIRROR_NOT_READY": "remove them and try again; --force promotes without what is missing"
+    "MIRROR_NOT_READY": "stop the source's producers, close the gaps that `almadia mirrors describe` lists, and try again; --force promotes without what is missing"
 }

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +40,12 @@ import picocli.CommandLine.Parameters;
       ""
     })
 final class CopyBackCommand extends MirrorCommand {
-  @Parameters(index = "1..*", paramLabel = "TOPIC", description = "Names of topics")
+  @Parameters(
+      index = "1..*",
+      arity = "1..*",
+      defaultValue = Parameters.NULL_VALUE,
+      paramLabel = "TOPIC",
+      description = "Names of topics")
   private List<String> topics = new ArrayList<>();
 
   @Option(names = "--all", description = "All topics of the mirror")
@@ -67,6 +73,7 @@ final class CopyBackCommand extends MirrorCommand {
 
   @Override
   public Integer call() {
+    topics = Objects.requireNonNullElse(topics, List.of());
     if (all != topics.isEmpty()) {
       throw CliException.usage("name the topics, or give --all");
     }
