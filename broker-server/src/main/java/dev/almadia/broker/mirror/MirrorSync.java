@@ -20,6 +20,7 @@ import dev.almadia.v1.Finding;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.MirrorGroup;
+import dev.almadia.v1.MirrorGroupState;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.MirrorTopicState;
@@ -248,7 +249,8 @@ final class MirrorSync {
     Completeness latest = latest();
     for (TopicImage topic : promoted) {
       for (MirrorGap gap : latest.ofLogs(topic, Completeness.Standard.RECENT)) {
-        if (written.put(topic.topicId(), gap.getNote()) == null) {
+        if (MirrorCode.SOURCE_WRITTEN.isOf(gap.getNote())
+            && written.put(topic.topicId(), gap.getNote()) == null) {
           LOG.warn("Topic {} is promoted, but {}", topic.name(), gap.getNote().getMessage());
         }
       }
@@ -260,7 +262,7 @@ final class MirrorSync {
     long nowMs = context.broker().wallMillis();
     Set<String> detached =
         groups().stream()
-            .filter(group -> !MirrorStatus.follows(group))
+            .filter(group -> group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_NOT_COPIED)
             .flatMap(group -> group.getTopicsList().stream())
             .collect(Collectors.toSet());
     List<Finding> found = new ArrayList<>();
@@ -274,6 +276,9 @@ final class MirrorSync {
     }
     Map<MirrorMeters.Name, MirrorMeters.Lack> lacking = new LinkedHashMap<>();
     for (MirrorGap gap : latest().of(Set.of(), Completeness.Standard.RECENT).getGapsList()) {
+      if (MirrorGaps.isLag(gap)) {
+        continue; // It has its own limit. Long transactions keep a sound copy behind for ever.
+      }
       var series = MirrorMeters.Name.of(name, gap);
       MirrorMeters.Lack before = lacks.get(series);
       long sinceMs = before == null ? nowMs : before.sinceMs();

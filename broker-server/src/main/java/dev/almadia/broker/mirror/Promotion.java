@@ -3,6 +3,7 @@ package dev.almadia.broker.mirror;
 
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.MirrorErrors;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.mirror.core.Completeness;
@@ -28,10 +29,13 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -65,12 +69,14 @@ final class Promotion {
   /**
    * One look at both sides.
    *
+   * @param judged without the skipped topics, which hold back no others
    * @param unrest why the source is not quiet; null if it is
    * @param hasSettled the source is quiet, and the logs lack nothing
    */
   private record Look(
       List<TopicImage> topics,
       MirrorCompleteness judged,
+      List<MirrorGap> skipped,
       @Nullable String unrest,
       boolean hasSettled) {
     boolean isBlocked() {
@@ -92,6 +98,7 @@ final class Promotion {
   private final PromotionGate gate = new PromotionGate();
   private final CompletableFuture<PromoteTopicsResponse> done = new CompletableFuture<>();
   private final List<String> warnings = new ArrayList<>();
+  private final Map<String, MirrorTopic> skipped = new TreeMap<>();
   private Deadline unblockBy;
 
   /** Throws if the request is wrong. */
@@ -116,8 +123,7 @@ final class Promotion {
   CompletableFuture<PromoteTopicsResponse> start() {
     long untilMs = context.broker().wallMillis() + waitMs + LAST_STEP_MS + PromotionGate.GRACE_MS;
     if (request.getForce() || mirrored().isEmpty()) {
-      warnOf(sync.latest().of(names(), Completeness.Standard.RECENT));
-      promote(topics());
+      promote(lookAt(sync.latest(), Completeness.Standard.RECENT, null, false));
     } else {
       then(
           () -> setOrigins(topics(), origin -> origin.setPromotingUntilMs(untilMs)),
@@ -206,12 +212,23 @@ final class Promotion {
                   mirrored().stream()
                       .flatMap(topic -> copy.ofLogs(topic, Completeness.Standard.EXACT).stream())
                       .noneMatch(MirrorGaps::counts);
-              return new Look(
-                  request.getAll() ? copy.topics() : topics(),
-                  copy.of(names(), Completeness.Standard.EXACT),
-                  unrest,
-                  unrest == null && hasLogs);
+              return lookAt(copy, Completeness.Standard.EXACT, unrest, unrest == null && hasLogs);
             });
+  }
+
+  private Look lookAt(
+      Completeness copy,
+      Completeness.Standard standard,
+      @Nullable String unrest,
+      boolean hasSettled) {
+    List<MirrorGap> gaps = copy.of(names(), standard).getGapsList();
+    Predicate<MirrorGap> isSkipped = copy.isSkipped().and(gap -> request.getAll());
+    return new Look(
+        request.getAll() ? copy.topics() : topics(),
+        MirrorGaps.sumOf(gaps.stream().filter(isSkipped.negate()).toList()),
+        gaps.stream().filter(isSkipped).toList(),
+        unrest,
+        hasSettled);
   }
 
   private void decide(Look look, boolean isReady) {
@@ -219,8 +236,7 @@ final class Promotion {
       unblockBy = context.broker().deadlineAfter(BLOCKED_MS);
     }
     if (isReady && !call.isCancelled()) {
-      warnOf(look.judged);
-      promote(look.topics);
+      promote(look);
     } else if (call.isCancelled() || deadline.isExpired() || unblockBy.isExpired()) {
       giveUp(look);
     } else {
@@ -263,7 +279,16 @@ final class Promotion {
     }
   }
 
-  private void promote(List<TopicImage> topics) {
+  private void promote(Look look) {
+    List<TopicImage> topics = look.topics;
+    warnOf(look.judged);
+    for (MirrorGap gap : look.skipped) {
+      skipped.put(SafeText.of(gap.getTopic()), MirrorStatus.skipped(gap.getTopic(), gap.getNote()));
+    }
+    if (request.getAll()) {
+      // A creation or an adoption may know more than the latest round.
+      sync.skipped().forEach(topic -> skipped.put(topic.getTopic(), topic));
+    }
     then(
         () ->
             setOrigins(
@@ -284,7 +309,7 @@ final class Promotion {
         reports -> {
           List<MirrorTopic> topics =
               newest(promoted).stream()
-                  .map(topic -> sync.statusOf(topic, reports, visible.seesGroup("")).build())
+                  .map(topic -> sync.statusOf(topic, reports, false).build())
                   .toList();
           if (until.isExpired()
               || topics.stream()
@@ -296,7 +321,7 @@ final class Promotion {
                     .addAllWarnings(TopicWarnings.ofPromotion(request.getForce()))
                     .addAllWarnings(KeptCopies.warnings(sync.mirror(), newest(promoted)))
                     .addAllWarnings(warnings)
-                    .addAllTopics(request.getAll() ? sync.skipped() : List.of())
+                    .addAllTopics(skipped.values())
                     .build());
           } else {
             Async.schedule(context.broker(), () -> awaitSwitch(promoted, until), POLL_MS);

@@ -52,8 +52,12 @@ public final class SchemaCopier implements Copier {
   private CompletableFuture<List<MirrorGap>> copyFrom(
       MirrorSource source, MirrorSource.Kind kind, Mirror mirror) {
     return switch (kind) {
-      case KAFKA -> leftOut("Kafka keeps them in a separate registry. If you have one,");
-      case OLD_ALMADIA -> leftOut("the source is below feature level 4. Upgrade it, or");
+      case KAFKA ->
+          leftOut(
+              "Kafka keeps them in a separate registry. The mirror does not check what 'almadia schemas import' copies from there");
+      case OLD_ALMADIA ->
+          leftOut(
+              "the source is below feature level 4. Upgrade it, or use 'almadia schemas import'");
       case ALMADIA ->
           mirror.getWhole()
               ? target.copy(
@@ -65,12 +69,12 @@ public final class SchemaCopier implements Copier {
               : leftOut(
                   "the mirror was created below feature level 4. At that level, use 'almadia mirrors alter "
                       + mirror.getMirror()
-                      + " --whole'. Until then,");
+                      + " --whole'. Until then, use 'almadia schemas import'");
     };
   }
 
   private static CompletableFuture<List<MirrorGap>> leftOut(String reason) {
-    String message = "schemas are not copied, because " + reason + " run 'almadia schemas import'";
+    String message = "schemas do not follow, because " + reason;
     return CompletableFuture.completedFuture(
         List.of(
             MirrorCode.SCHEMAS_NOT_COPIED.gap(

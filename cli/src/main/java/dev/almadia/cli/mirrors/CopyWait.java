@@ -11,8 +11,11 @@ import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.MirrorTopicState;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
 
 /**
  * Waits until the brokers call a copy complete, and it has what the source had when the wait began.
@@ -20,10 +23,31 @@ import java.util.function.BiPredicate;
 final class CopyWait {
   private static final long POLL_MS = 300;
 
+  /** As often as the brokers compare by themselves. */
+  private static final long FRESH_POLL_MS_MAX = 5_000;
+
+  /** Once a topic has caught up, these gaps concern records from after the wait began. */
+  private static final Set<String> LAGS =
+      Set.of("RECORDS_NOT_COPIED", "OPEN_TRANSACTION", "SOURCE_THROTTLED");
+
   /** The last answer, and the gaps that keep the copy from being complete. */
   record Result(DescribeMirrorResponse described, List<MirrorGap> gaps) {
+    private Set<String> blocked() {
+      return gaps.stream()
+          .filter(gap -> gap.getKind() == MirrorGapKind.MIRROR_GAP_KIND_BLOCKED)
+          .map(MirrorGap::getTopic)
+          .collect(Collectors.toSet());
+    }
+
     boolean isBlocked() {
-      return gaps.stream().anyMatch(gap -> gap.getKind() == MirrorGapKind.MIRROR_GAP_KIND_BLOCKED);
+      return !blocked().isEmpty();
+    }
+
+    /** Whether waiting can make one more topic complete. */
+    boolean mayImprove() {
+      Set<String> blocked = blocked();
+      return !blocked.contains("")
+          && gaps.stream().anyMatch(gap -> !blocked.contains(gap.getTopic()));
     }
   }
 
@@ -44,17 +68,21 @@ final class CopyWait {
         if (result.gaps.isEmpty() || givesUp.test(result, waited)) {
           return result;
         }
+        Thread.sleep(Math.min(waited.toMillis() / 4, FRESH_POLL_MS_MAX));
       }
       Thread.sleep(POLL_MS);
     }
   }
 
   /** Brokers before 0.5.0 report only the topics' states and lags. */
-  private static Result resultOf(DescribeMirrorResponse described, Duration waited) {
+  static Result resultOf(DescribeMirrorResponse described, Duration waited) {
     List<MirrorGap> gaps = new ArrayList<>(described.getCompleteness().getGapsList());
     gaps.removeIf(gap -> gap.getKind() == MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT);
+    Set<String> caughtUp = new HashSet<>();
     for (MirrorTopic topic : described.getTopicsList()) {
-      if (!isCaughtUp(topic, waited)) {
+      if (isCaughtUp(topic, waited)) {
+        caughtUp.add(topic.getTopic());
+      } else {
         boolean isStuck =
             MirrorView.isSkipped(topic)
                 || topic.getState() == MirrorTopicState.MIRROR_TOPIC_STATE_STOPPED;
@@ -77,6 +105,10 @@ final class CopyWait {
               MirrorGapKind.MIRROR_GAP_KIND_BLOCKED,
               "",
               "no topic matches, or you may not describe what is lacking"));
+    }
+    if (described.getCompleteness().getOmitted() == 0) {
+      gaps.removeIf(
+          gap -> caughtUp.contains(gap.getTopic()) && LAGS.contains(gap.getNote().getCode()));
     }
     return new Result(described, gaps);
   }

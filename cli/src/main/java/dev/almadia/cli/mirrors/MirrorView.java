@@ -30,6 +30,14 @@ final class MirrorView {
     return topic.getState() == MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED;
   }
 
+  /** Whether the source has records behind those that were promoted. */
+  static boolean endsEarly(MirrorTopic topic) {
+    return isPromoted(topic)
+        && (topic.getLagRecords() > 0
+            || topic.getNotesList().stream()
+                .anyMatch(note -> note.getCode().equals("SOURCE_WRITTEN")));
+  }
+
   static String state(MirrorTopic topic) {
     return topic.getState().name().replace("MIRROR_TOPIC_STATE_", "").toLowerCase(Locale.ROOT);
   }
@@ -115,9 +123,14 @@ final class MirrorView {
             .map(line -> line + "\n")
             .filter(line -> !gaps.contains(line))
             .collect(Collectors.joining());
+    // A promoted topic waits for nothing, but may lack what its source had.
+    boolean isComplete =
+        described.getCompleteness().getComplete()
+            && !described.getTopicsList().stream().allMatch(MirrorView::isPromoted)
+            && described.getTopicsList().stream().noneMatch(MirrorView::endsEarly);
     return (notes.isBlank() ? "" : notes)
         + gaps(described)
-        + (described.getCompleteness().getComplete() ? "\nThe copy is complete.\n" : "");
+        + (isComplete ? "\nThe copy is complete.\n" : "");
   }
 
   static String gaps(DescribeMirrorResponse described) {

@@ -145,9 +145,7 @@ public final class MirrorsCommand {
           console.say("warning: the mirror skips " + Units.count(skipped, "topic"));
         }
         console.say(
-            dry.dryRun
-                ? "nothing was changed"
-                : "created; next: almadia mirrors describe " + name + " --until-caught-up");
+            dry.dryRun ? "nothing was changed" : "created; next: almadia mirrors verify " + name);
         return ExitCode.OK;
       }
     }

@@ -53,7 +53,7 @@ final class VerifyCommand extends MirrorCommand {
           CopyWait.until(
               client.mirrors(),
               requestOf(topics, false),
-              (last, waited) -> last.isBlocked() || waited.compareTo(limit) >= 0);
+              (last, waited) -> !last.mayImprove() || waited.compareTo(limit) >= 0);
       Set<String> lacking =
           copy.gaps().stream().map(MirrorGap::getTopic).collect(Collectors.toSet());
       // A gap without a topic concerns them all, and so may one that the answer had no room for.
@@ -116,6 +116,8 @@ final class VerifyCommand extends MirrorCommand {
         result = "undecided";
       }
     }
-    table.row(topic.getTopic(), Units.count(records), result);
+    boolean isPart = result.equals("equal") && MirrorView.endsEarly(topic);
+    table.row(
+        topic.getTopic(), Units.count(records), isPart ? "equal, as far as it is copied" : result);
   }
 }

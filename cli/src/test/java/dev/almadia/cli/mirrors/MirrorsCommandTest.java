@@ -93,10 +93,14 @@ class MirrorsCommandTest {
   @Test
   void producersThatMoveDuringThePromotionLoseNothing() throws Exception {
     mirrorTwoRecords("moving");
+    // Neither a taken name, a misspelt one nor a group that has moved holds the topic back.
+    List.of(source, target).forEach(site -> site.out("topics create taken --partitions 1"));
+    target.out("mirrors alter moving --topics moving,taken,misspelt");
+    List.of(target, source).forEach(site -> site.read("moving --group early --from start"));
     var promotion =
-        new FutureTask<>(() -> target.out("mirrors promote moving --all --wait-at-most 2m"));
+        new FutureTask<>(() -> target.run("mirrors promote moving --all --wait-at-most 2m"));
     new Thread(promotion).start();
-    Hang.await().until(() -> target.out("mirrors describe moving").contains("promot"));
+    Hang.await().until(() -> target.out("mirrors describe moving moving").contains("promot"));
 
     List<String> values = IntStream.range(0, 50).mapToObj(number -> "kafka-" + number).toList();
     try (var producer =
@@ -108,7 +112,10 @@ class MirrorsCommandTest {
       target.write("moving", "k:grpc");
     }
 
-    assertThat(promotion.get()).contains("is writable");
+    assertThat(promotion.get().exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
+    assertThat(promotion.get().out())
+        .contains("'moving' is writable", "taken: NAME_TAKEN", "misspelt: NO_TOPICS")
+        .doesNotContain("GROUPS_NOT_COPIED");
     assertThat(target.read("moving --offset start"))
         .map(line -> line.split("=")[1])
         .startsWith("a", "b")

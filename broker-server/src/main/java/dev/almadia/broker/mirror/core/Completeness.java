@@ -29,6 +29,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,10 +111,14 @@ public record Completeness(
             .distinct()
             .sorted(MirrorGaps.MOST_SERIOUS_FIRST)
             .toList();
-    return MirrorCompleteness.newBuilder()
-        .setComplete(found.stream().noneMatch(MirrorGaps::counts))
-        .addAllGaps(found)
-        .build();
+    return MirrorGaps.sumOf(found);
+  }
+
+  /** Whether the gap is that of a wanted topic which the mirror cannot create or find. */
+  public Predicate<MirrorGap> isSkipped() {
+    Set<String> here = topics.stream().map(TopicImage::name).collect(Collectors.toSet());
+    return gap ->
+        MirrorGaps.isBlocked(gap) && !gap.getTopic().isEmpty() && !here.contains(gap.getTopic());
   }
 
   /** The wanted topics that some comparison has passed over, unless a gap says why. */
@@ -213,7 +218,12 @@ public record Completeness(
     if (!topic.isMirrored()) {
       MirrorNote written =
           source == null ? null : MirrorStatus.written(topic, source, facts.reports, facts.ranges);
-      return written == null ? List.of() : List.of(MirrorGaps.of(name, written));
+      return Stream.of(written, MirrorStatus.cutOff(topic, facts.reports))
+          .filter(Objects::nonNull)
+          .map(
+              note ->
+                  MirrorGaps.of(name, note).toBuilder().setKind(MIRROR_GAP_KIND_LEFT_OUT).build())
+          .toList();
     }
     MirrorNote mismatch = SourceTopic.mismatch(topic, source);
     if (mismatch != null) {
@@ -224,7 +234,7 @@ public record Completeness(
     int count = Objects.requireNonNull(source).partitions().size();
     if (count != topic.partitions().size()) {
       add.accept(
-          MirrorCode.RECORDS_NOT_COPIED.note(
+          MirrorCode.SETTINGS_NOT_COPIED.note(
               "the number of partitions is "
                   + count
                   + " on the source, and "
@@ -266,8 +276,15 @@ public record Completeness(
     if (state.getStartOffset() > range.start()) {
       return MirrorCode.START_MISSING.note(startsLater(range.start(), state.getStartOffset()));
     }
+    if (state.getCopiedOffset() > range.end()) {
+      return MirrorCode.SOURCE_BEHIND.note(
+          "the source ends at offset "
+              + range.end()
+              + ", and this copy at "
+              + state.getCopiedOffset());
+    }
     boolean isRecent = isRecent(report);
-    if (standard == Standard.RECENT && isRecent && state.getCopiedOffset() <= range.end()) {
+    if (standard == Standard.RECENT && isRecent) {
       return null;
     }
     if (range.stableEnd() < range.end() && state.getCopiedOffset() >= range.stableEnd()) {

@@ -5,6 +5,7 @@ import com.google.common.collect.Sets;
 import com.google.protobuf.MessageLite;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.v1.MirrorCompleteness;
 import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.MirrorGapKind;
 import dev.almadia.v1.MirrorGroupState;
@@ -30,15 +31,29 @@ public final class MirrorGaps {
     MirrorGapKind kind = MirrorGapKind.MIRROR_GAP_KIND_BEHIND;
     if (MirrorCode.stops(note) || MirrorCode.START_MISSING.isOf(note)) {
       kind = MirrorGapKind.MIRROR_GAP_KIND_BLOCKED;
-    } else if (MirrorCode.isLoss(note) || MirrorCode.SOURCE_WRITTEN.isOf(note)) {
+    } else if (MirrorCode.isLoss(note)) {
       kind = MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT;
     }
     return MirrorGap.newBuilder().setKind(kind).setTopic(topic).setNote(note).build();
   }
 
+  public static MirrorCompleteness sumOf(List<MirrorGap> gaps) {
+    return MirrorCompleteness.newBuilder()
+        .setComplete(gaps.stream().noneMatch(MirrorGaps::counts))
+        .addAllGaps(gaps)
+        .build();
+  }
+
   /** Whether the gap keeps the copy from being complete. */
   public static boolean counts(MirrorGap gap) {
     return gap.getKind() != MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT;
+  }
+
+  /** Whether only the newest records are lacking, which the lag measures. */
+  public static boolean isLag(MirrorGap gap) {
+    return Stream.of(
+            MirrorCode.RECORDS_NOT_COPIED, MirrorCode.OPEN_TRANSACTION, MirrorCode.SOURCE_THROTTLED)
+        .anyMatch(code -> code.isOf(gap.getNote()));
   }
 
   public static boolean isBlocked(MirrorGap gap) {

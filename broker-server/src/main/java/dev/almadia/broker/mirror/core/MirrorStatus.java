@@ -9,8 +9,6 @@ import dev.almadia.broker.partition.core.mirror.SourceRange;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.MirrorReport;
 import dev.almadia.internal.v1.MirrorState;
-import dev.almadia.v1.MirrorGroup;
-import dev.almadia.v1.MirrorGroupState;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.MirrorPartition;
 import dev.almadia.v1.MirrorTopic;
@@ -30,11 +28,6 @@ public final class MirrorStatus {
   public static final int PARTITIONS_NAMED_MAX = 100;
 
   private MirrorStatus() {}
-
-  public static boolean follows(MirrorGroup group) {
-    return group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_READY
-        || group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_WAITING;
-  }
 
   /** Joins the first items, and counts the others. */
   public static String listOf(Collection<String> items, int namedMax, String separator) {
@@ -151,6 +144,15 @@ public final class MirrorStatus {
               "it was compacted here, and the source's topic is not compacted; 'almadia mirrors verify' finds records that it lacks"));
     }
     return notes;
+  }
+
+  /** Counts the known offsets that a promotion has left behind; null if there are none. */
+  static @Nullable MirrorNote cutOff(TopicImage topic, MirrorReports reports) {
+    long offsets = of(topic, reports, 0).getLagRecords();
+    return offsets == 0
+        ? null
+        : MirrorCode.RECORDS_NOT_COPIED.note(
+            "it was promoted without the source's last " + Quantities.count(offsets, "offset"));
   }
 
   /**

@@ -116,6 +116,7 @@ class CompletenessTest {
     assertThat(judge(RECENT, "orders").getComplete()).isTrue();
     source.put("orders", new SourceTopic("orders", "id", List.of(PARTITION, PARTITION)));
     assertFirstGap(RECENT, "BEHIND", "number of partitions");
+    assertThat(judge(RECENT).getGapsList()).noneMatch(MirrorGaps::isLag);
     source.put("orders", new SourceTopic("orders", "other", List.of(PARTITION)));
     assertFirstGap(RECENT, "BLOCKED", "created the topic again");
   }
@@ -178,6 +179,10 @@ class CompletenessTest {
                 "",
                 List.of()));
     assertFirstGap(RECENT, "LEFT_OUT", "it is gone");
+
+    failure = null;
+    report.getStateBuilder().setSourceEndOffset(15);
+    assertFirstGap(RECENT, "LEFT_OUT", "without the source's last 5 offsets");
   }
 
   @Test
