@@ -3,6 +3,7 @@ package dev.almadia.broker.mirror;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorCode;
+import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.broker.metadata.core.QueueImage;
@@ -13,7 +14,9 @@ import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.mirror.core.Adoptions;
 import dev.almadia.broker.mirror.core.Adoptions.Counterpart;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
+import dev.almadia.broker.mirror.core.SourcePartition;
 import dev.almadia.broker.mirror.core.SourceTopic;
+import dev.almadia.broker.partition.core.mirror.Fetched;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.internal.v1.CheckSourceResponse;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -24,7 +27,10 @@ import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.GetTopicResponse;
+import dev.almadia.v1.ListMirrorsRequest;
+import dev.almadia.v1.ListMirrorsResponse;
 import dev.almadia.v1.MirrorOrigin;
+import dev.almadia.v1.MirrorServiceGrpc;
 import dev.almadia.v1.TopicServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,6 +84,7 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
     Function<TopicImage, SourceTopic> sourceOf =
         topic -> Objects.requireNonNull(sourceTopics.get(topic.name()));
     List<TopicImage> adopted = new ArrayList<>();
+    List<String> chained = new ArrayList<>();
     return Async.inTurn(
             context.broker(),
             candidates,
@@ -86,9 +93,17 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
                     .thenAccept(
                         there -> {
                           String obstacle =
-                              Adoptions.obstacle(stored.getMirror(), topic, there, checked);
+                              Adoptions.obstacle(
+                                  round.image().clusterId(),
+                                  stored.getMirror(),
+                                  topic,
+                                  there,
+                                  checked);
                           if (obstacle.isEmpty()) {
                             adopted.add(topic);
+                            if (there.isMirrored()) {
+                              chained.add(topic.name());
+                            }
                           } else {
                             round.problems.put(topic.name(), MirrorCode.NOT_ADOPTED.note(obstacle));
                           }
@@ -96,11 +111,12 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
         .thenCompose(ok -> context.await(source.kind()))
         .thenCompose(
             kind -> {
-              if (kind == MirrorSource.Kind.OLD_ALMADIA && !adopted.isEmpty()) {
+              if (!chained.isEmpty()
+                  || (kind == MirrorSource.Kind.OLD_ALMADIA && !adopted.isEmpty())) {
                 round.differences.add(
                     MirrorCode.NOT_COMPARED.note(
-                        "a source before 0.5.0 does not show a circle of mirrors; check that the"
-                            + " adopted topics take writes there"));
+                        "a source or a mirror from before 0.5.0 can hide a circle of mirrors; check that the"
+                            + " adopted topics take writes on some cluster"));
               }
               return round.propose(
                   MirrorSpecs.setOrigins(
@@ -124,7 +140,20 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
                       Async.decided(context.await(source.call(method, request)))
                           .thenApply(answer -> answer.isRefused() ? unknown : answer.value());
                 })
-        .thenApply(shown -> new Counterpart(topic, shown));
+        .thenApply(
+            shown ->
+                new Counterpart(
+                    topic, shown, Decision.accept(ListMirrorsResponse.getDefaultInstance())))
+        .thenCompose(this::withMirrors);
+  }
+
+  private CompletableFuture<Counterpart> withMirrors(Counterpart there) {
+    var request = ListMirrorsRequest.getDefaultInstance();
+    return there.needsMirrors()
+        ? context
+            .await(source.call(MirrorServiceGrpc.getListMirrorsMethod(), request))
+            .thenApply(mirrors -> new Counterpart(there.topic(), there.shown(), mirrors))
+        : CompletableFuture.completedFuture(there);
   }
 
   /** Replaces a topic with an empty, mirrored one that has its settings and its queues. */
@@ -138,7 +167,21 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
               return found == null
                   ? Async.refused(
                       Adoptions.notReplaced(name, "the source does not show it").error())
-                  : counterpart(found).thenCompose(this::replace);
+                  : Async.inTurn(context.broker(), found.partitions(), this::checkReadable)
+                      .thenCompose(ok -> counterpart(found))
+                      .thenCompose(this::replace);
+            });
+  }
+
+  /** A source may list a partition that has no leader, or that the mirror may not read. */
+  private CompletableFuture<?> checkReadable(SourcePartition partition) {
+    return context
+        .await(source.fetch(List.of(new MirrorSource.Read(partition, 0)), 1, 0))
+        .thenAccept(
+            answers -> {
+              if (answers.get(0) instanceof Fetched.Failed failed) {
+                throw MirrorErrors.ofSource(failed.note());
+              }
             });
   }
 

@@ -81,7 +81,10 @@ final class TopicRound {
    * @param leftOutOf says what that topic then lacks
    */
   private record Settings(
-      Scope scope, UnaryOperator<Topic> copy, Function<Topic, List<String>> leftOutOf) {}
+      Scope scope,
+      String upstream,
+      UnaryOperator<Topic> copy,
+      Function<Topic, List<String>> leftOutOf) {}
 
   TopicRound(MirrorContext context, MirrorSource source, boolean isDry) {
     this.context = context;
@@ -173,12 +176,13 @@ final class TopicRound {
   }
 
   private static Settings settingsOf(CopiedSettings copied) {
-    return new Settings(copied.scope(), copied::applyTo, copied::leftOutOf);
+    return new Settings(copied.scope(), copied.upstream(), copied::applyTo, copied::leftOutOf);
   }
 
   private Settings settingsOf(MirrorSource.Configs configs, long batchBytesMax) {
     return new Settings(
         Scope.KAFKA,
+        "",
         topic -> source.withConfigs(topic, configs, batchBytesMax),
         topic -> configs.differences());
   }
@@ -375,7 +379,9 @@ final class TopicRound {
   }
 
   private static MirrorOrigin.Builder withScope(MirrorOrigin.Builder origin, Settings settings) {
-    return settings.scope == Scope.WHOLE ? origin.setAllSettings(true) : origin.clearAllSettings();
+    return settings.scope == Scope.WHOLE
+        ? origin.setAllSettings(true).setUpstreamClusterIds(settings.upstream)
+        : origin.clearAllSettings().clearUpstreamClusterIds();
   }
 
   private TopicCommands.CreateLimits limits() {

@@ -11,10 +11,12 @@ import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.internal.v1.CheckSourceResponse;
 import dev.almadia.internal.v1.StoredMirror;
 import dev.almadia.v1.GetTopicResponse;
+import dev.almadia.v1.ListMirrorsResponse;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.TopicConfig;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Decides whether a mirror may take over a topic that exists here. An empty text is no obstacle.
@@ -26,26 +28,51 @@ public final class Adoptions {
    * A topic of the source.
    *
    * @param shown has no topic if the source shows only what Kafka's protocol has
+   * @param mirrors the source's own; empty unless {@link #needsMirrors}
    */
-  public record Counterpart(SourceTopic topic, Decision<GetTopicResponse> shown) {
-    /** In a circle of any length, the last topic to join finds its source mirrored. */
-    String circle() {
-      if (shown.isRefused()) {
-        return "the source does not say whether it mirrors this topic: " + shown.error().message();
+  public record Counterpart(
+      SourceTopic topic, Decision<GetTopicResponse> shown, Decision<ListMirrorsResponse> mirrors) {
+    public boolean isMirrored() {
+      return !shown.isRefused() && TopicImage.isMirrored(config());
+    }
+
+    /** Whether only the source's list of mirrors tells where the topic comes from. */
+    public boolean needsMirrors() {
+      return isMirrored() && CopiedSettings.upstreamOf(config()).isEmpty();
+    }
+
+    private TopicConfig config() {
+      return shown.value().getTopic().getConfig();
+    }
+
+    String circle(String clusterId) {
+      Decision<?> answers = shown.then(found -> mirrors);
+      if (answers.isRefused()) {
+        return "the source does not say whether it mirrors this topic from here: "
+            + answers.error().message();
       }
-      TopicConfig config = shown.value().getTopic().getConfig();
-      return TopicImage.isMirrored(config)
-          ? "the source mirrors this topic itself, and a circle of mirrors takes no writes. Leave"
-              + " it out, promote it on the source first, or follow the cluster that takes its writes"
+      Stream<String> listed =
+          mirrors.value().getMirrorsList().stream()
+              .filter(mirror -> mirror.getMirrorId() == config().getMirroredFrom().getMirrorId())
+              .map(Mirror::getSourceClusterId);
+      return Stream.concat(listed, CopiedSettings.upstreamOf(config()).stream())
+              .anyMatch(clusterId::equals)
+          ? "the source's topic is a copy of this one, and a circle of mirrors takes no writes. Leave"
+              + " it out, or promote it on the source first"
           : "";
     }
   }
 
   /** Why a topic cannot follow with the records that it has, and what to do. */
   public static String obstacle(
-      Mirror mirror, TopicImage topic, Counterpart there, CheckSourceResponse checked) {
-    if (!there.circle().isEmpty()) {
-      return there.circle();
+      String clusterId,
+      Mirror mirror,
+      TopicImage topic,
+      Counterpart there,
+      CheckSourceResponse checked) {
+    String circle = there.circle(clusterId);
+    if (!circle.isEmpty()) {
+      return circle;
     }
     String difference = difference(topic, there, checked);
     return difference.isEmpty()
@@ -97,7 +124,8 @@ public final class Adoptions {
     if (!MirrorSpecs.selection(stored.getMirror()).test(name)) {
       return notReplaced(name, "the mirror's patterns do not select it");
     }
-    return there.circle().isEmpty() ? Decision.accept(topic) : notReplaced(name, there.circle());
+    String circle = there.circle(image.clusterId());
+    return circle.isEmpty() ? Decision.accept(topic) : notReplaced(name, circle);
   }
 
   public static <T> Decision<T> notReplaced(String topic, String why) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.mirror.core;
 
+import com.google.common.base.Splitter;
 import com.google.common.collect.Maps;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors.Scope;
@@ -11,6 +13,8 @@ import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What a mirrored topic takes from its original on an Almadia source, and what it then lacks.
@@ -18,6 +22,25 @@ import java.util.List;
  * @param batchBytesMax the limit of this cluster's brokers
  */
 public record CopiedSettings(Mirror mirror, Topic original, long batchBytesMax) {
+  private static final int UPSTREAM_CLUSTERS_MAX = 16;
+
+  /** The clusters that a topic's records are known to come through, the nearest first. */
+  static List<String> upstreamOf(TopicConfig config) {
+    return Splitter.on(',')
+        .omitEmptyStrings()
+        .splitToList(
+            TopicImage.isMirrored(config) ? config.getMirroredFrom().getUpstreamClusterIds() : "");
+  }
+
+  /** What the copy tells its own mirrors, so that they can recognize a circle. */
+  public String upstream() {
+    return Stream.concat(
+            Stream.of(mirror.getSourceClusterId()), upstreamOf(original.getConfig()).stream())
+        .distinct()
+        .limit(UPSTREAM_CLUSTERS_MAX)
+        .collect(Collectors.joining(","));
+  }
+
   public Scope scope() {
     return mirror.getWhole() ? Scope.WHOLE : Scope.KAFKA;
   }
