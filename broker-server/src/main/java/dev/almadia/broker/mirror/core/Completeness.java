@@ -291,7 +291,7 @@ public record Completeness(
       return MirrorCode.OPEN_TRANSACTION.note(
           "a transaction is open on the source at offset "
               + range.stableEnd()
-              + "; commit or abort it");
+              + "; if it stays open, commit or abort it");
     }
     if (!note.getCode().isEmpty()) {
       return note;
