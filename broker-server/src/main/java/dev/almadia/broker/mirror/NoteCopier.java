@@ -47,7 +47,7 @@ final class NoteCopier {
   /** What the coordinators here have got from this leader, by producer. */
   private final Map<String, ProducerNote> sent = new HashMap<>();
 
-  /** The producers that have run here, and later on the source. */
+  /** The producers that have run here, and have another note on the source. */
   private final Map<String, ProducerNote> kept = new TreeMap<>();
 
   /** The oldest notes that wait. A copy that always lags would never reach the newest ones. */
@@ -110,7 +110,7 @@ final class NoteCopier {
                     SourceNotes.gap(
                         MIRROR_GAP_KIND_LEFT_OUT,
                         List.copyOf(kept.values()),
-                        "they have run here, and keep their own; run each on one side only"));
+                        "they have run here, and keep notes that differ from the source's; check these before the next run, and run each on one side only"));
               }
               return gaps;
             });
@@ -189,7 +189,7 @@ final class NoteCopier {
                     kept.compute(
                         name,
                         (same, before) ->
-                            result.getProducer().getUsedMs() < note.getUsedMs() ? note : null);
+                            result.getProducer().getNote().equals(note.getNote()) ? null : note);
                   });
         });
   }

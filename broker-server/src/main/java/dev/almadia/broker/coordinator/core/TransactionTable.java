@@ -217,7 +217,6 @@ public final class TransactionTable {
             .setProducerId(name)
             .setEpoch((isNew ? forgottenEpoch : before.getEpoch()) + 1)
             .setUsedMs(timeMs)
-            .clearCopiedRound()
             .build();
     producers.put(name, now);
     return GroupResult.newBuilder().setProducer(now).build();
@@ -225,7 +224,7 @@ public final class TransactionTable {
 
   /**
    * Takes a note from another cluster, unless this one's is newer. It answers with the one that
-   * counts.
+   * counts. A run that began here with an older copy is fenced, or it would repeat records.
    */
   private GroupResult copyNote(CopyOffsets copy, long timeMs) {
     TransactionalProducer there = copy.getProducer();
@@ -235,14 +234,16 @@ public final class TransactionTable {
         || (here.getCopiedRound() == 0
             ? here.getUsedMs() < Math.min(there.getUsedMs(), copy.getProducerAdoptedMs())
             : here.getCopiedRound() <= copy.getRound())) {
-      GroupResult fenced = takeOver(name, timeMs);
-      if (fenced.hasFailure()) {
-        return fenced;
+      if (here == null || !here.getNote().equals(there.getNote())) {
+        GroupResult fenced = takeOver(name, timeMs);
+        if (fenced.hasFailure()) {
+          return fenced;
+        }
       }
       producers.put(
           name,
           there.toBuilder()
-              .setEpoch(fenced.getProducer().getEpoch())
+              .setEpoch(producer(name).getEpoch())
               .setCopiedRound(copy.getRound())
               .build());
     }

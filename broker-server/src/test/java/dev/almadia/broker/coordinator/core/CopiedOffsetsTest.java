@@ -85,16 +85,33 @@ class CopiedOffsetsTest {
         .getNote();
   }
 
+  /** Returns the run's epoch. */
+  private long startRun(TransactionTable producers) {
+    var command = GroupCommand.newBuilder().setTakeOver("importer").setTimeMs(100).build();
+    return producers.apply(null, command, table).getProducer().getEpoch();
+  }
+
+  @Test
+  void onlyANewerNoteFencesARunThatBeganWithACopy() {
+    var producers = new TransactionTable(TransactionsState.getDefaultInstance(), parts -> {});
+    noteAfterCopy(producers, 2, 50, 0);
+    long epoch = startRun(producers);
+
+    assertThat(noteAfterCopy(producers, 1, 40, 0)).isEqualTo("round 2");
+    noteAfterCopy(producers, 2, 50, 0);
+    assertThat(startRun(producers)).isEqualTo(epoch + 1);
+
+    assertThat(noteAfterCopy(producers, 3, 60, 0)).isEqualTo("round 3");
+    assertThat(startRun(producers)).isEqualTo(epoch + 3);
+  }
+
   @Test
   void aProducerThatHasRunHereTakesOnlyANewerNoteAfterAnAdoption() {
     var producers = new TransactionTable(TransactionsState.getDefaultInstance(), parts -> {});
-    assertThat(noteAfterCopy(producers, 2, 50, 0)).isEqualTo("round 2");
-    assertThat(noteAfterCopy(producers, 1, 40, 0)).isEqualTo("round 2");
-    producers.apply(
-        null, GroupCommand.newBuilder().setTakeOver("importer").setTimeMs(100).build(), table);
+    startRun(producers);
 
-    assertThat(noteAfterCopy(producers, 3, 150, 0)).isEqualTo("round 2");
-    assertThat(noteAfterCopy(producers, 4, 90, 200)).isEqualTo("round 2");
+    assertThat(noteAfterCopy(producers, 3, 150, 0)).isEmpty();
+    assertThat(noteAfterCopy(producers, 4, 90, 200)).isEmpty();
     assertThat(noteAfterCopy(producers, 5, 150, 200)).isEqualTo("round 5");
   }
 
