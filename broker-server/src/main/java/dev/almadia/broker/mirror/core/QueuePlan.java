@@ -144,6 +144,13 @@ public final class QueuePlan {
       raise(
           MirrorGroupState.MIRROR_GROUP_STATE_MOVED,
           "it has its own position in '" + topic.name() + "' here" + toFollowAgain());
+      if (topic.isMirrored() && hasPassed(info, old.starts())) {
+        gap(
+            LEFT_OUT,
+            topic.name(),
+            "it has run here, so it no longer follows, and jobs that the source has finished since may run twice"
+                + toFollowAgain());
+      }
       return Optional.empty();
     }
     if (info.getWorkerCount() + info.getStats().getLeased() > 0) {
@@ -159,6 +166,7 @@ public final class QueuePlan {
     int unknown = 0;
     int behind = 0;
     boolean isRecent = true;
+    boolean startsAtEnd = false;
     for (int number = 0; number < topic.partitions().size(); number++) {
       QueuePartition there = partitions.getOrDefault(number, QueuePartition.getDefaultInstance());
       QueueStart kept = copy == null ? QueueStart.getDefaultInstance() : copy.start(number);
@@ -167,11 +175,18 @@ public final class QueuePlan {
       long offset = found.orElse(kept.getOffset());
       queue.addStarts(
           offset == kept.getOffset() ? kept : QueueStart.newBuilder().setOffset(offset).build());
+      startsAtEnd |= there.getOldestOffset() == SourceQueues.LATEST && offset > 0;
       unknown += found.isEmpty() ? 1 : 0;
       if (topic.isMirrored() && report != null && offset == report.getState().getCopiedOffset()) {
         isRecent &= !lags(report);
         behind += offset < there.getOldestOffset() || lags(report) ? 1 : 0;
       }
+    }
+    if (startsAtEnd && info.getWorkerCount() > 0) {
+      gap(
+          LEFT_OUT,
+          topic.name(),
+          "Kafka shows no position in a partition before the first acknowledgement, so it may skip jobs that are older than its copy; stop its workers there, or use 'almadia queues seek' here");
     }
     if (unknown + behind > 0) {
       String why =
@@ -189,6 +204,12 @@ public final class QueuePlan {
             || partitions.values().stream()
                 .anyMatch(one -> one.getOldestOffset() == SourceQueues.LATEST);
     return copy == null && unknown > 0 && needsAll ? Optional.empty() : Optional.of(queue.build());
+  }
+
+  private static boolean hasPassed(QueueInfo there, List<QueueStart> starts) {
+    return there.getPartitionsList().stream()
+        .filter(one -> one.getPartition() >= 0 && one.getPartition() < starts.size())
+        .anyMatch(one -> one.getOldestOffset() > starts.get(one.getPartition()).getOffset());
   }
 
   private StoredQueue.Builder firstCopy(TopicImage topic, @Nullable QueueImage old) {

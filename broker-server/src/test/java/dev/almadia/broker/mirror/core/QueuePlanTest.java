@@ -109,6 +109,17 @@ class QueuePlanTest {
   }
 
   @Test
+  void aStartAtTheEndIsAGapWhileWorkersMayHoldEarlierJobs() {
+    there.setOldestOffset(SourceQueues.LATEST);
+    round();
+    assertThat(gapKinds()).isEmpty();
+
+    source.getQueuesBuilder(0).setWorkerCount(1);
+    round();
+    assertThat(gapKinds()).containsExactly(MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT);
+  }
+
+  @Test
   void aUsedQueueStaysUntilTheNextAdoption() {
     round();
     put(queue().groupWith(queue().claimed()));
@@ -121,6 +132,18 @@ class QueuePlanTest {
     there.setOldestOffset(4);
     round();
     assertThat(queue().start(0).getId()).as("the old progress is dropped").isGreaterThan(usedId);
+  }
+
+  @Test
+  void aUsedQueueThatAdvancesOnTheSourceIsAGap() {
+    round();
+    put(queue().groupWith(queue().claimed()));
+    round();
+    assertThat(gapKinds()).isEmpty();
+
+    there.setOldestOffset(5);
+    round();
+    assertThat(gapKinds()).containsExactly(MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT);
   }
 
   @Test
