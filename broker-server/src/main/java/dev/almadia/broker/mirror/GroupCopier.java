@@ -40,6 +40,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,10 @@ final class GroupCopier implements Copier {
     if (latest != null) {
       latest.describe(status, namesKept);
     }
+  }
+
+  private long monotonicMs() {
+    return TimeUnit.NANOSECONDS.toMillis(context.broker().nanoTime());
   }
 
   /** The calls of one round. */
@@ -141,7 +146,8 @@ final class GroupCopier implements Copier {
               ranges ->
                   context
                       .reports(mirror)
-                      .thenApply(reports -> new OffsetRound.Logs(found, ranges, reports)));
+                      .thenApply(
+                          reports -> new OffsetRound.Logs(found, ranges, reports, monotonicMs())));
     }
 
     private void lack(MirrorGapKind gap, String why) {

@@ -63,6 +63,9 @@ public final class OffsetRound {
 
   private static final int NAMED_GROUPS_MAX = 5;
 
+  /** Twice the default interval of Kafka's automatic commits, and a margin. */
+  private static final long QUIET_MS = 12_000;
+
   private static final String NOT_WHOLE = "; to copy that, run 'almadia mirrors alter --whole'";
 
   /** Refusals that another round would get again. */
@@ -78,6 +81,9 @@ public final class OffsetRound {
   private final boolean isWhole;
   private final Map<SourcePartition, SourceRange> ranges;
   private final Map<String, SourceTopic> sourceTopics;
+  private final long nowMs;
+  private final Map<String, Idle> idleBefore;
+  private final Map<String, Idle> idle = new HashMap<>();
   private final Set<String> shrunkBefore;
   private final Set<String> shrunk = new HashSet<>();
   private final Map<String, Set<String>> following = new HashMap<>();
@@ -90,7 +96,11 @@ public final class OffsetRound {
   public record Logs(
       Map<String, SourceTopic> source,
       Map<SourcePartition, SourceRange> ranges,
-      MirrorReports reports) {}
+      MirrorReports reports,
+      long monotonicMs) {}
+
+  /** A group without members on the source, and the time from which it counts as stopped. */
+  private record Idle(long offsetSum, long quietMs) {}
 
   /** What the round has found out about one group. */
   private static final class Verdict {
@@ -148,6 +158,8 @@ public final class OffsetRound {
     reports = logs.reports;
     ranges = logs.ranges;
     sourceTopics = logs.source;
+    nowMs = logs.monotonicMs;
+    idleBefore = before == null ? Map.of() : before.idle;
     isWhole = mirror.getWhole();
     shrunkBefore = before == null ? Set.of() : before.shrunk;
   }
@@ -184,6 +196,10 @@ public final class OffsetRound {
               : "it has members or commits here");
     } else if (group.runsThere()) {
       verdict.is(MIRROR_GROUP_STATE_WAITING, "it has members on the source; stop them first");
+    } else if (commitsWithoutMembers(group)) {
+      verdict.is(
+          MIRROR_GROUP_STATE_WAITING,
+          "it has just committed on the source without members; stop its consumers first");
     }
     List<OffsetToCommit> changed = changes(group, known, verdict);
     CopyOffsets.Builder rest = template.toBuilder();
@@ -202,6 +218,15 @@ public final class OffsetRound {
       }
     }
     return split(group.name(), changed, rest.build());
+  }
+
+  /** Consumers that assign their own partitions show only by their commits. */
+  private boolean commitsWithoutMembers(GroupSides group) {
+    long sum = group.sourceOffsets().stream().mapToLong(OffsetToCommit::getOffset).sum();
+    Idle before = idleBefore.getOrDefault(group.name(), new Idle(sum, nowMs));
+    Idle now = before.offsetSum == sum ? before : new Idle(sum, nowMs + QUIET_MS);
+    idle.put(group.name(), now);
+    return nowMs < now.quietMs;
   }
 
   private List<GroupCommand> split(String group, List<OffsetToCommit> changed, CopyOffsets rest) {

@@ -54,6 +54,7 @@ class OffsetRoundTest {
   private final Set<String> running = new HashSet<>();
   private Map<String, SourceTopic> source = Map.of("orders", ORDERS);
   private long sourceEnd = 100;
+  private long nowMs;
   private Group details;
   private OffsetRound round;
 
@@ -101,7 +102,7 @@ class OffsetRoundTest {
         new OffsetRound(
             mirror.build(),
             topics(),
-            new OffsetRound.Logs(source, ranges(), COPIED_100),
+            new OffsetRound.Logs(source, ranges(), COPIED_100, nowMs),
             CopyOffsets.getDefaultInstance(),
             round);
     var offsets = List.of(OffsetToCommit.newBuilder().setSource(PLACE).setOffset(offset).build());
@@ -121,6 +122,19 @@ class OffsetRoundTest {
     running.add("billing");
     assertThat(roundWith(50)).isEqualTo("set 50 WAITING");
     running.clear();
+    assertThat(roundWith(60)).isEqualTo("set 60 READY");
+  }
+
+  private String firstRoundWith(long offset) {
+    round = null;
+    return roundWith(offset);
+  }
+
+  @Test
+  void aGroupWithoutMembersWaitsUntilItsCommitsEnd() {
+    roundWith(50);
+    assertThat(List.of(roundWith(60), roundWith(60))).containsOnly("set 60 WAITING");
+    nowMs += 12_000;
     assertThat(roundWith(60)).isEqualTo("set 60 READY");
   }
 
@@ -164,14 +178,14 @@ class OffsetRoundTest {
   void aCommitFromBeforeAnAdoptionYieldsOnlyToANewerOne() {
     hasHere(50);
     origin.setAdoptedMs(9_000);
-    assertThat(List.of(roundWith(40), roundWith(50), roundWith(60)))
+    assertThat(List.of(firstRoundWith(40), firstRoundWith(50), firstRoundWith(60)))
         .containsExactly("READY", "set 50 READY", "set 60 READY");
     committedThere(6, true);
-    assertThat(roundWith(40)).isEqualTo("READY");
+    assertThat(firstRoundWith(40)).isEqualTo("READY");
     committedThere(4, true);
     assertThat(roundWith(60)).doesNotContain("set");
     committedThere(6, false);
-    assertThat(roundWith(40)).isEqualTo("set 40 READY");
+    assertThat(firstRoundWith(40)).isEqualTo("set 40 READY");
     assertThat(List.of(roundWith(-1), roundWith(-1))).containsOnly("LEFT_OUT NOT_COPIED");
   }
 
