@@ -20,7 +20,8 @@ public record TopicWarnings(Topic topic, List<String> paths) {
   public static final String RESTORED_TRANSACTIONS =
       "a restored partition ends at its own last upload, so a transaction may come back in part";
   public static final String PROMOTED_RESENDS =
-      "a mirror copies no sequences or record ids, so a resend across the move is stored again";
+      "a mirror copies no sequences or record ids, so a resend across the move is stored again,"
+          + " and 'produce --resume' starts over";
 
   private static final String WHOLE_CONFIG = "config";
 

@@ -89,6 +89,9 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean i
             "producers' sequences and record ids do not follow, so a resend across the move is a duplicate"));
     if (kind == Kind.KAFKA) {
       notes.add(
+          MirrorCode.NOT_MIRRORED.note(
+              "the configs of consumer groups, such as consumer.session.timeout.ms, do not follow; set them here with kafka-configs.sh"));
+      notes.add(
           MirrorCode.DIFFERS.note(
               "max.message.bytes also limits a record before its compression here; if producers send larger records, raise it on the source"));
       notes.add(
