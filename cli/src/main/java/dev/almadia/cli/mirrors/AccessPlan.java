@@ -5,6 +5,7 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.Message;
 import dev.almadia.client.AccessAdmin;
 import dev.almadia.kafka.mirror.SourceAccess;
+import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.Acl;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.PrincipalQuota;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -32,13 +34,15 @@ final class AccessPlan {
    *
    * @param users those with a password
    * @param caller the principals of whoever runs the command, whose roles and password stay
+   * @param isAdmin asks about a principal, because no list shows the brokers' setting admins
    */
   record Here(
       List<Acl> acls,
       List<Binding> roles,
       List<PrincipalQuota> quotas,
       Set<String> users,
-      Set<String> caller) {}
+      Set<String> caller,
+      Predicate<String> isAdmin) {}
 
   /** One call. It returns the brokers that have not confirmed it. */
   record Step(List<String> lines, Function<AccessAdmin, List<Integer>> call) {}
@@ -52,7 +56,7 @@ final class AccessPlan {
   private final SourceAccess source;
   private final Here here;
   private final boolean prunes;
-  private final Set<String> withOwnRoles = new HashSet<>();
+  private final Set<String> withOwnRights = new HashSet<>();
 
   AccessPlan(
       SourceAccess source,
@@ -109,6 +113,9 @@ final class AccessPlan {
 
   private void removeAcls(boolean denies, boolean removes) {
     for (List<Acl> some : batchesOnlyIn(here.acls(), source.acls(), denies)) {
+      if (!denies && !removes) {
+        some.forEach(acl -> withOwnRights.add(SourceAccess.principalOf(acl)));
+      }
       removeIf(
           removes,
           textsOf(some),
@@ -173,7 +180,7 @@ final class AccessPlan {
           // A role ends with its last pattern, so the source's is granted again.
           continue;
         }
-        withOwnRoles.add(held.getPrincipal());
+        withOwnRights.add(held.getPrincipal());
       }
       if (theirs != null && !hasPatterns(without(theirs, held))) {
         wanted.remove(nameOf(held));
@@ -206,16 +213,24 @@ final class AccessPlan {
           entry + ": the source names no such user; correct it, or use 'almadia keys password'");
     } else if (here.users().contains(user) && !replaces) {
       keptPasswords.add(user);
-    } else if (withOwnRoles.contains("key:" + user) || here.caller().contains("key:" + user)) {
+    } else if (hasOwnRights("key:" + user)) {
       leftOut.add(
           "the password of "
               + user
-              + ": this name has a role of its own here; if it is the same user, use 'almadia keys password'");
+              + ": this name has rights of its own here; if it is the same user, use 'almadia keys password'");
     } else {
       set(
           List.of("password of " + user),
           access -> access.setPassword(user, entry.password()).getUnconfirmedBrokerIdsList());
     }
+  }
+
+  /** Whether a password would open more here than on the source. */
+  private boolean hasOwnRights(String principal) {
+    var admin = Binding.newBuilder().setPrincipal(principal).setRole(AccessRole.ACCESS_ROLE_ADMIN);
+    return withOwnRights.contains(principal)
+        || here.caller().contains(principal)
+        || (!source.roles().contains(admin.build()) && here.isAdmin().test(principal));
   }
 
   private void removePasswords() {

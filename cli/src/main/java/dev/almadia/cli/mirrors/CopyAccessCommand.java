@@ -16,6 +16,7 @@ import dev.almadia.kafka.mirror.AccessListing;
 import dev.almadia.kafka.mirror.ClientSettings;
 import dev.almadia.kafka.mirror.SourceAccess;
 import dev.almadia.v1.Mirror;
+import dev.almadia.v1.Permission;
 import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.WhoAmIResponse;
 import java.io.IOException;
@@ -125,14 +126,6 @@ final class CopyAccessCommand extends MirrorCommand {
     }
   }
 
-  private static Map<String, String> readSettings(@Nullable Path file) {
-    try {
-      return file == null ? Map.of() : ClientSettings.read(file);
-    } catch (IOException e) {
-      throw CliException.usage(String.valueOf(e.getMessage()));
-    }
-  }
-
   private AccessPlan.Here readHere(AccessAdmin access) {
     WhoAmIResponse me = access.whoAmI();
     if (me.getMode() != SecurityMode.SECURITY_MODE_ENFORCED) {
@@ -146,7 +139,9 @@ final class CopyAccessCommand extends MirrorCommand {
         access.bindings(""),
         access.quotas(),
         new TreeSet<>(access.passwordNames()),
-        caller);
+        caller,
+        principal ->
+            access.explain(principal, Permission.PERMISSION_CLUSTER_ADMINISTER, "").getAllowed());
   }
 
   private void show(AccessPlan plan, SourceAccess source) {

@@ -8,7 +8,6 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
-import dev.almadia.kafka.mirror.ClientSettings;
 import dev.almadia.kafka.mirror.KafkaTarget;
 import dev.almadia.v1.DescribeMirrorResponse;
 import dev.almadia.v1.MirrorTopic;
@@ -77,7 +76,7 @@ final class CopyBackCommand extends MirrorCommand {
     if (all != topics.isEmpty()) {
       throw CliException.usage("name the topics, or give --all");
     }
-    Map<String, String> config = readSettings();
+    Map<String, String> config = readSettings(settings);
     try (AlmadiaClient client = connect()) {
       DescribeMirrorResponse described = describe(client, topics, true);
       try (KafkaTarget kafka = KafkaTarget.open(described.getMirror(), servers, config)) {
@@ -114,14 +113,6 @@ final class CopyBackCommand extends MirrorCommand {
             ExitCode.UNAVAILABLE,
             "nothing was written: " + Errors.oneLine(String.valueOf(e.getMessage())));
       }
-    }
-  }
-
-  private Map<String, String> readSettings() {
-    try {
-      return settings == null ? Map.of() : ClientSettings.read(settings);
-    } catch (IOException e) {
-      throw CliException.usage(String.valueOf(e.getMessage()));
     }
   }
 

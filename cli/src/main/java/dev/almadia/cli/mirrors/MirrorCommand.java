@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.mirrors;
 
+import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.kafka.mirror.ClientSettings;
 import dev.almadia.v1.DescribeMirrorRequest;
 import dev.almadia.v1.DescribeMirrorResponse;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Parameters;
 
 /** A command about one mirror. */
@@ -18,6 +24,15 @@ abstract class MirrorCommand extends ClientCommand {
 
   @Parameters(index = "0", paramLabel = "MIRROR", description = "Name of the mirror")
   String name = "";
+
+  /** Reads the file of --command-config. */
+  static Map<String, String> readSettings(@Nullable Path file) {
+    try {
+      return file == null ? Map.of() : ClientSettings.read(file);
+    } catch (IOException e) {
+      throw CliException.usage(String.valueOf(e.getMessage()));
+    }
+  }
 
   final AlmadiaClient connect() {
     return global.connect(global.timeoutOr(TIMEOUT));

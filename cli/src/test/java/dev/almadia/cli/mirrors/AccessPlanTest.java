@@ -17,13 +17,15 @@ import org.junit.jupiter.api.Test;
 
 class AccessPlanTest {
   private SourceAccess source = sourceOf(false);
+  private final Set<String> admins = new TreeSet<>();
   private final AccessPlan.Here here =
       new AccessPlan.Here(
           new ArrayList<>(),
           new ArrayList<>(),
           new ArrayList<>(),
           new TreeSet<>(),
-          Set.of("key:me"));
+          Set.of("key:me"),
+          admins::contains);
 
   private static SourceAccess sourceOf(boolean isWhole) {
     return new SourceAccess(
@@ -107,6 +109,18 @@ class AccessPlanTest {
 
     assertThat(plan.changes()).isEmpty();
     assertThat(plan.leftOut).hasSize(2).noneMatch(line -> line.contains("sesame"));
+  }
+
+  @Test
+  void noPasswordOpensALocalAclOrAnAdministrator() {
+    here.acls().add(acl("a", false));
+    admins.add("key:bob");
+
+    assertThat(plan("ann=x\nbob=y", false).changes()).isEmpty();
+
+    source.roles().add(reader("key:bob").toBuilder().setRole(AccessRole.ACCESS_ROLE_ADMIN).build());
+    assertThat(plan("ann=x\nbob=y", true).changes())
+        .contains("+ password of ann", "+ password of bob");
   }
 
   @Test

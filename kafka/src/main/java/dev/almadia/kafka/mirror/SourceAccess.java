@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.mirror;
 
+import dev.almadia.broker.metadata.core.access.Acls;
 import dev.almadia.v1.Acl;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.PrincipalQuota;
@@ -24,6 +25,11 @@ public record SourceAccess(
     Set<String> users,
     List<String> leftOut,
     List<String> notes) {
+
+  /** The principal of an ACL, as a role would name it. */
+  public static String principalOf(Acl acl) {
+    return Acls.principalOf(acl.getPrincipal());
+  }
 
   /** An ACL for people. */
   public static String textOf(Acl acl) {
