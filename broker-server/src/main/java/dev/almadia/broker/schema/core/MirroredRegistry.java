@@ -35,7 +35,7 @@ public final class MirroredRegistry {
   /** The rows of the next change; none once all is copied that can be. */
   public static List<Record> nextRows(Registry own, Registry source, MirrorScope scope) {
     MirroredRegistry plan = new MirroredRegistry(own, source, scope);
-    own.subjects().filter(one -> !scope.isLocal(one.name())).forEach(plan::followVersions);
+    own.subjects().filter(one -> scope.sourceDecides(one.name())).forEach(plan::followVersions);
     plan.followSchemas();
     own.configs().filter(one -> scope.sourceDecides(one.getSubject())).forEach(plan::followConfig);
     plan.addMissing();
@@ -57,12 +57,10 @@ public final class MirroredRegistry {
               StoredVersion there = theirs.get(number);
               boolean isKnown = own.agreesOn(here.getId(), source);
               if (there != null && there.getId() == here.getId()) {
-                if (isKnown
-                    && there.getDeleted() != here.getDeleted()
-                    && (there.getDeleted() || scope.sourceDecides(name))) {
+                if (isKnown && there.getDeleted() != here.getDeleted()) {
                   write(Rows.version(name, number, there));
                 }
-              } else if (scope.sourceDecides(name)) {
+              } else {
                 boolean isGone =
                     isKnown && (here.getDeleted() || source.schema(here.getId()) == null);
                 if (isGone && referrers(name, number).isEmpty()) {
@@ -77,12 +75,21 @@ public final class MirroredRegistry {
 
   /**
    * Frees a number that both sides have given. The version was never checked against the source's,
-   * so it must not become the latest. Clients resolve references by number, so those move with it.
+   * so neither it nor its successors may be the latest. Clients resolve references by number, so
+   * those move with it.
    */
   private void moveAside(String name, int number, StoredVersion version) {
     int free = Math.max(own.versionsOf(name).lastKey(), source.versionsOf(name).lastKey()) + 1;
     if (Registrations.checkRoom(own.subject(name), free).isRefused()) {
       return;
+    }
+    for (var later :
+        own.versionsOf(name).tailMap(source.versionsOf(name).lastKey(), false).entrySet()) {
+      if (!later.getValue().getDeleted()) {
+        write(
+            Rows.version(
+                name, later.getKey(), later.getValue().toBuilder().setDeleted(true).build()));
+      }
     }
     write(Rows.version(name, free, version.toBuilder().setDeleted(true).build()));
     for (StoredSchema referrer : referrers(name, number)) {

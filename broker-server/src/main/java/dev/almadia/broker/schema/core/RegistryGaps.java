@@ -93,11 +93,16 @@ public record RegistryGaps(Registry own, Registry source, MirrorScope scope) {
   private Map<String, Set<Integer>> byMirroredTopic(Set<Integer> ids) {
     Map<String, Set<Integer>> byTopic = new TreeMap<>();
     for (String subject : source.subjectNames()) {
-      String topic = MirrorScope.topicOf(subject);
       for (StoredVersion version : source.versionsOf(subject).values()) {
-        if (ids.contains(version.getId())
-            && (topic.isEmpty() || scope.mirrored().contains(topic))) {
-          byTopic.computeIfAbsent(topic, unused -> new TreeSet<>()).add(version.getId());
+        if (ids.contains(version.getId())) {
+          scope
+              .usersOf(subject)
+              .filter(topic -> topic.isEmpty() || scope.mirrored().contains(topic))
+              .forEach(
+                  topic ->
+                      byTopic
+                          .computeIfAbsent(topic, unused -> new TreeSet<>())
+                          .add(version.getId()));
         }
       }
     }

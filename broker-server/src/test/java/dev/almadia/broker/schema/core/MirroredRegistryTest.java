@@ -13,6 +13,7 @@ import dev.almadia.v1.ExportSchemasRequest;
 import dev.almadia.v1.ExportSchemasResponse;
 import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.Record;
+import dev.almadia.v1.SchemaCheck;
 import dev.almadia.v1.SchemaReference;
 import dev.almadia.v1.SubjectConfig;
 import java.util.List;
@@ -21,8 +22,9 @@ import org.junit.jupiter.api.Test;
 
 class MirroredRegistryTest {
   private static final String ORDERS = "orders-value";
-  private static final MirrorScope STANDBY = new MirrorScope(Set.of("orders"), Set.of());
-  private static final MirrorScope BUSY = new MirrorScope(Set.of("orders"), Set.of("local"));
+  private static final MirrorScope STANDBY = new MirrorScope(Set.of("orders"), Set.of(), List.of());
+  private static final MirrorScope BUSY =
+      new MirrorScope(Set.of("orders"), Set.of("local"), List.of());
   private static final Registry FIRST = add(Registry.EMPTY, ORDERS, schema(1, "first"));
 
   private static StoredSchema.Builder schema(int id, String text) {
@@ -120,6 +122,16 @@ class MirroredRegistryTest {
   }
 
   @Test
+  void theSourcesVersionIsTheLatestEvenIfItNeverSawSeveral() {
+    Registry before = add(add(FIRST, ORDERS, schema(2, "unseen")), ORDERS, schema(3, "unseen too"));
+    Registry source = add(FIRST, ORDERS, schema(200_000, "after failover"));
+
+    assertThat(follow(before, source, STANDBY).versionsOf(ORDERS).values())
+        .containsExactly(
+            version(1, false), version(200_000, false), version(3, true), version(2, true));
+  }
+
+  @Test
   void aTakenIdKeepsItsSchemaAndBlocksTheTopicThatUsesIt() {
     Registry live = add(Registry.EMPTY, "local-value", schema(1, "other"));
 
@@ -142,6 +154,38 @@ class MirroredRegistryTest {
     assertThat(own.configs()).isEmpty();
     assertThat(new RegistryGaps(own, source, BUSY).find().toString())
         .contains("local-value", "settings of the registry");
+  }
+
+  private static MirrorScope borrowing(String topic, String subject) {
+    var rule = new PartRule(topic, Part.VALUE, SchemaCheck.SCHEMA_CHECK_PLAIN, subject);
+    return new MirrorScope(BUSY.mirrored(), BUSY.others(), List.of(rule));
+  }
+
+  @Test
+  void noDeleteFollowsInASubjectThatALocalTopicMayUse() {
+    Registry shared = add(Registry.EMPTY, "shared", schema(1, "first"));
+    Registry softly = with(shared, Rows.version("shared", 1, version(1, true)));
+    Registry permanently = with(Registry.EMPTY, Rows.retired(FIRST.existing(1)));
+
+    assertThat(MirroredRegistry.nextRows(shared, softly, BUSY)).isEmpty();
+    assertThat(MirroredRegistry.nextRows(FIRST, permanently, borrowing("local", ORDERS))).isEmpty();
+  }
+
+  @Test
+  void aSubjectThatOnlyALocalTopicNamesGetsNoVersion() {
+    Registry own = add(Registry.EMPTY, "shared", schema(1, "first"));
+    Registry source = add(own, "shared", schema(2, "second"));
+
+    assertThat(follow(own, source, borrowing("local", "shared")).versionsOf("shared")).hasSize(1);
+  }
+
+  @Test
+  void aTakenIdBlocksATopicThatBorrowsItsSubject() {
+    Registry source = add(Registry.EMPTY, "common-value", schema(1, "other"));
+
+    assertThat(new RegistryGaps(FIRST, source, borrowing("orders", "common-value")).find())
+        .extracting(MirrorGap::getKind, MirrorGap::getTopic)
+        .contains(tuple(MIRROR_GAP_KIND_BLOCKED, "orders"));
   }
 
   @Test
