@@ -16,13 +16,18 @@ import dev.almadia.kafka.api.CarriedCalls;
 import dev.almadia.kafka.data.TestTopic;
 import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.AccessServiceGrpc;
+import dev.almadia.v1.Acl;
+import dev.almadia.v1.BeginTransactionRequest;
 import dev.almadia.v1.Binding;
+import dev.almadia.v1.ChangeAclsRequest;
+import dev.almadia.v1.CommitTransactionRequest;
 import dev.almadia.v1.CreateApiKeyRequest;
 import dev.almadia.v1.DeleteApiKeyRequest;
 import dev.almadia.v1.GetSecurityReportRequest;
 import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.GrantRoleRequest;
 import dev.almadia.v1.ListAclsRequest;
+import dev.almadia.v1.ListProducerNotesRequest;
 import dev.almadia.v1.ListTopicsRequest;
 import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.RevokeRoleRequest;
@@ -30,6 +35,7 @@ import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.SetQuotaRequest;
 import dev.almadia.v1.SetSecurityModeRequest;
 import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.TransactionServiceGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.netty.handler.ssl.JdkSslContext;
@@ -288,6 +294,41 @@ class KafkaSecurityTest {
                     ListAclsRequest.getDefaultInstance())))
         .allMatch(
             answer -> Failures.codeOf(answer.error()) == Status.Code.PERMISSION_DENIED.value());
+  }
+
+  @Test
+  void aListOfNotesSaysThatADenyHasHiddenOne() throws IOException {
+    var transactions = TransactionServiceGrpc.newBlockingStub(cluster.brokers().channel(1));
+    var begun =
+        transactions.beginTransaction(
+            BeginTransactionRequest.newBuilder().setProducerId("importer").build());
+    var unused =
+        transactions.commitTransaction(
+            CommitTransactionRequest.newBuilder()
+                .setTransaction(begun.getTransaction())
+                .setNote("line 3")
+                .build());
+    var acl =
+        Acl.newBuilder()
+            .setPrincipal("User:notes")
+            .setResourceType("TRANSACTIONAL_ID")
+            .setOperation("DESCRIBE");
+    confirmed(
+        access.changeAcls(
+            ChangeAclsRequest.newBuilder()
+                .addAdded(acl.setResourceName("*"))
+                .addAdded(acl.setResourceName("importer").setDeny(true))
+                .build()));
+
+    var page =
+        carry(
+                loggedIn(1, newKey("notes")),
+                TransactionServiceGrpc.getListProducerNotesMethod(),
+                ListProducerNotesRequest.getDefaultInstance())
+            .value();
+
+    assertThat(page.getNotesList()).isEmpty();
+    assertThat(page.getRestricted()).isTrue();
   }
 
   @Test

@@ -33,12 +33,15 @@ record NoteListing(BrokerContext broker, DecisionCalls calls) {
     if (first == null || first < 0) {
       return Async.refused(PageRules.badToken(token));
     }
-    return broker.metadataBarrier(call.deadline()).thenCompose(ok -> pageFrom(first, call));
+    return broker.metadataBarrier(call.deadline()).thenCompose(ok -> pageFrom(first, false, call));
   }
 
-  private CompletableFuture<ListProducerNotesResponse> pageFrom(int number, CallContext call) {
+  private CompletableFuture<ListProducerNotesResponse> pageFrom(
+      int number, boolean hasHidden, CallContext call) {
     Visibility visible = broker.access().visibleTo(call.caller());
-    var page = ListProducerNotesResponse.newBuilder().setRestricted(!visible.seesProducer(""));
+    var page =
+        ListProducerNotesResponse.newBuilder()
+            .setRestricted(hasHidden || !visible.seesProducer(""));
     TopicImage topic = broker.image().topic(TopicNames.GROUPS);
     if (topic == null || number >= topic.partitions().size()) {
       return CompletableFuture.completedFuture(page.build());
@@ -51,8 +54,11 @@ record NoteListing(BrokerContext broker, DecisionCalls calls) {
               answer.getNotesList().stream()
                   .filter(one -> visible.seesProducer(one.getProducerId()))
                   .forEach(page::addNotes);
+              // A deny hides single producers from a caller that may describe all others.
+              page.setRestricted(
+                  page.getRestricted() || page.getNotesCount() < answer.getNotesCount());
               if (page.getNotesCount() == 0) {
-                return pageFrom(number + 1, call);
+                return pageFrom(number + 1, page.getRestricted(), call);
               }
               if (answer.getPendingCount() > 0) {
                 return Async.refused(
