@@ -10,7 +10,6 @@ import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.AccessServiceGrpc;
-import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.Failure;
 import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.MirrorServiceGrpc;
@@ -45,16 +44,11 @@ public final class CarriedCalls {
           AccessServiceGrpc.getListApiKeysMethod(),
           AccessServiceGrpc.getListBindingsMethod(),
           AccessServiceGrpc.getListQuotasMethod(),
-          AccessServiceGrpc.getWhoAmIMethod(),
-          ConsumerServiceGrpc.getResolveOffsetsMethod(),
-          GroupServiceGrpc.getGetCommittedOffsetsMethod(),
           GroupServiceGrpc.getGetGroupMethod(),
-          GroupServiceGrpc.getListGroupsMethod(),
           MirrorServiceGrpc.getListMirrorsMethod(),
           QueueServiceGrpc.getGetQueueGroupMethod(),
           QueueServiceGrpc.getListQueueGroupsMethod(),
           SchemaServiceGrpc.getExportSchemasMethod(),
-          TopicServiceGrpc.getGetPartitionMethod(),
           TopicServiceGrpc.getGetTopicMethod(),
           TopicServiceGrpc.getListPartitionsMethod(),
           TopicServiceGrpc.getListTopicsMethod(),
