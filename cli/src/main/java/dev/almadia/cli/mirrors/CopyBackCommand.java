@@ -106,7 +106,7 @@ final class CopyBackCommand extends MirrorCommand {
         return copy(
             kafka,
             planned,
-            withoutGroups ? List.of() : GroupReturn.of(client, described),
+            withoutGroups ? List.of() : GroupReturn.of(client, described, console::say),
             behind(client));
       } catch (IOException e) {
         throw new CliException(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.mirrors;
 
-import com.google.common.collect.Maps;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.GroupAdmin;
@@ -10,6 +9,7 @@ import dev.almadia.v1.DescribeMirrorResponse;
 import dev.almadia.v1.Group;
 import dev.almadia.v1.GroupPartition;
 import dev.almadia.v1.GroupSummary;
+import dev.almadia.v1.MirrorGroup;
 import dev.almadia.v1.MirrorGroupState;
 import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.MirrorTopicState;
@@ -20,10 +20,10 @@ import dev.almadia.v1.TopicPartition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * The way of one consumer group or share group back to Kafka. Kafka does not tell when an offset
@@ -39,36 +39,64 @@ record GroupReturn(
     List<String> topics,
     List<GroupPartition> offsets) {
   /** The groups that read these topics. */
-  static List<GroupReturn> of(AlmadiaClient client, DescribeMirrorResponse described)
+  static List<GroupReturn> of(
+      AlmadiaClient client, DescribeMirrorResponse described, Consumer<String> say)
       throws IOException {
-    Map<String, MirrorTopic> topics =
-        Maps.uniqueIndex(
-            described.getTopicsList().stream().filter(GroupReturn::isCopy).toList(),
-            MirrorTopic::getTopic);
+    Set<String> topics =
+        described.getTopicsList().stream()
+            .filter(GroupReturn::isCopy)
+            .map(MirrorTopic::getTopic)
+            .collect(Collectors.toSet());
     GroupAdmin groups = client.admin().groups();
     List<GroupReturn> all = new ArrayList<>();
-    topics.keySet().stream()
+    topics.stream()
         .flatMap(topic -> groups.reading(topic).stream())
         .map(GroupSummary::getGroup)
         .distinct()
         .sorted()
-        .forEach(name -> all.add(ofConsumers(groups.get(name, false), topics.keySet())));
+        .forEach(name -> all.add(ofConsumers(groups.get(name, false), topics)));
     for (QueueGroup queue : client.admin().queues().list("", false)) {
-      boolean hasMoved =
-          described.getGroupsList().stream()
-              .anyMatch(
-                  one ->
-                      one.getQueue()
-                          && one.getGroup().equals(queue.getGroup())
-                          && one.getState() == MirrorGroupState.MIRROR_GROUP_STATE_MOVED);
-      Set<String> own =
-          Maps.filterValues(topics, topic -> hasMoved || MirrorView.isPromoted(topic)).keySet();
-      if (queue.getQueuesList().stream().anyMatch(one -> own.contains(one.getTopic()))) {
+      Set<String> own = returningTopics(queue, described, say);
+      if (!own.isEmpty()) {
         all.add(ofQueues(client.admin().queues().get(queue.getGroup()), own));
       }
     }
     all.removeIf(group -> group.offsets.isEmpty());
     return all;
+  }
+
+  /**
+   * The topics in which a queue group's position returns. One that the mirror does not copy may
+   * have started at the end here, so its position says nothing about Kafka's backlog.
+   */
+  static Set<String> returningTopics(
+      QueueGroup group, DescribeMirrorResponse described, Consumer<String> say) {
+    List<String> names = group.getQueuesList().stream().map(QueueInfo::getTopic).toList();
+    List<MirrorTopic> read =
+        described.getTopicsList().stream()
+            .filter(topic -> isCopy(topic) && names.contains(topic.getTopic()))
+            .toList();
+    MirrorGroupState state =
+        described.getGroupsList().stream()
+            .filter(one -> one.getQueue() && one.getGroup().equals(group.getGroup()))
+            .map(MirrorGroup::getState)
+            .findFirst()
+            .orElse(MirrorGroupState.MIRROR_GROUP_STATE_UNSPECIFIED);
+    boolean isCopied =
+        described.getMirror().getWhole() && state != MirrorGroupState.MIRROR_GROUP_STATE_NOT_COPIED;
+    if (!isCopied && !read.isEmpty()) {
+      say.accept(
+          "queue group '"
+              + Errors.oneLine(group.getGroup())
+              + "' does not return: the mirror does not copy it, so its position here could skip jobs on Kafka; to move it yourself, use kafka-share-groups.sh --reset-offsets");
+      return Set.of();
+    }
+    return read.stream()
+        .filter(
+            topic ->
+                state == MirrorGroupState.MIRROR_GROUP_STATE_MOVED || MirrorView.isPromoted(topic))
+        .map(MirrorTopic::getTopic)
+        .collect(Collectors.toSet());
   }
 
   static boolean isCopy(MirrorTopic topic) {
