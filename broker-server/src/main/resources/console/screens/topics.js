@@ -148,12 +148,23 @@ const sourceGroupTable = (rows) =>
     ['Reason', (row) => small(revealInvisible(row.reason ?? '')), 'wide'],
   ]);
 
+/** @param {Api.MirrorTopic} row */
+const endsEarly = (row) => Number(row.lagRecords) > 0 || row.notes?.some((note) => note.code === 'SOURCE_WRITTEN');
+
+/**
+ * A promoted topic waits for nothing, but may lack what its source had.
+ * @param {Api.MirrorCompleteness} completeness
+ * @param {Api.MirrorTopic[]} topics
+ */
+function copyBadge({ complete }, topics) {
+  const promoted = topics.filter((row) => stateOf(row) === 'promoted');
+  if (!complete) return badge('copy incomplete', 'warn');
+  if (promoted.some(endsEarly)) return badge('records left on the source', 'warn');
+  return promoted.length === topics.length ? badge('copy ended') : badge('copy complete', 'good');
+}
+
 /** @param {Api.MirrorCompleteness} completeness */
-const copyVerdict = ({ complete, omitted = 0 }) =>
-  inRow(
-    complete ? badge('copy complete', 'good') : badge('copy incomplete', 'warn'),
-    omitted > 0 && small(`${formatCount(omitted)} more gaps and groups are not shown.`),
-  );
+const omittedNote = ({ omitted = 0 }) => omitted > 0 && small(`${formatCount(omitted)} more gaps and groups are not shown.`);
 
 /** @param {Api.Mirror} props */
 function MirrorCard({ mirror = '' }) {
@@ -166,7 +177,7 @@ function MirrorCard({ mirror = '' }) {
       groups && paged(`groups-${mirror}`, groups, sourceGroupTable),
       div(
         { class: 'stack padded' },
-        completeness ? copyVerdict(completeness) : noteList(notes),
+        completeness ? inRow(copyBadge(completeness, topics), omittedNote(completeness)) : noteList(notes),
         commandBox(almadiaLine('mirrors describe', [mirror])),
       ),
     ]),
