@@ -20,7 +20,6 @@ import dev.almadia.v1.Finding;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.MirrorGroup;
-import dev.almadia.v1.MirrorGroupState;
 import dev.almadia.v1.MirrorNote;
 import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.MirrorTopicState;
@@ -261,9 +260,8 @@ final class MirrorSync {
   private Decision.Ok judge(MirrorReports reports) {
     long nowMs = context.broker().wallMillis();
     Set<String> detached =
-        groups().stream()
-            .filter(group -> group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_NOT_COPIED)
-            .flatMap(group -> group.getTopicsList().stream())
+        compared().values().stream()
+            .flatMap(MirrorGaps::detachedTopics)
             .collect(Collectors.toSet());
     List<Finding> found = new ArrayList<>();
     skipped().forEach(topic -> MirrorFindings.of(name, topic, 0).ifPresent(found::add));

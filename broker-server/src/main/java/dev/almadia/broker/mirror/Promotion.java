@@ -267,8 +267,12 @@ final class Promotion {
 
   /** Names what the promoted topics will lack. */
   private void warnOf(MirrorCompleteness judged) {
-    List<MirrorGap> gaps = MirrorDescription.gapsOf(judged, visible);
-    gaps.stream().limit(WARNINGS_MAX).map(MirrorGaps::sentenceOf).forEach(warnings::add);
+    List<String> gaps =
+        MirrorDescription.gapsOf(judged, visible).stream()
+            .map(MirrorGaps::warningOf)
+            .distinct()
+            .toList();
+    gaps.stream().limit(WARNINGS_MAX).forEach(warnings::add);
     if (gaps.size() > WARNINGS_MAX) {
       warnings.add("the copy has " + Quantities.count(gaps.size() - WARNINGS_MAX, "more gap"));
     }

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Ranks the gaps of a copy, and shows them to a caller. */
@@ -63,6 +64,29 @@ public final class MirrorGaps {
   public static String sentenceOf(MirrorGap gap) {
     return (gap.getTopic().isEmpty() ? "" : SafeText.of(gap.getTopic()) + ": ")
         + gap.getNote().getMessage();
+  }
+
+  /** A gap as a promotion's warning. Advice on how to reach the source comes too late then. */
+  public static String warningOf(MirrorGap gap) {
+    return MirrorCode.SOURCE_UNREACHABLE.isOf(gap.getNote())
+        ? "the source did not answer, so the copy may lack its newest records, positions and settings"
+        : sentenceOf(gap);
+  }
+
+  /** The topics of the groups that cannot be copied, or have moved and go on at the source. */
+  public static Stream<String> detachedTopics(Compared part) {
+    Set<String> leftOut =
+        part.gaps().stream()
+            .filter(gap -> !counts(gap) && !MirrorCode.SETTINGS_NOT_COPIED.isOf(gap.getNote()))
+            .map(MirrorGap::getGroup)
+            .collect(Collectors.toSet());
+    return part.groups().stream()
+        .filter(
+            group ->
+                group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_NOT_COPIED
+                    || (group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_MOVED
+                        && leftOut.contains(group.getGroup())))
+        .flatMap(group -> group.getTopicsList().stream());
   }
 
   /**

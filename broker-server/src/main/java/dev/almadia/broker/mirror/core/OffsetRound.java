@@ -66,6 +66,9 @@ public final class OffsetRound {
   /** Twice the default interval of Kafka's automatic commits, and a margin. */
   private static final long QUIET_MS = 12_000;
 
+  private static final String ON_BOTH_SIDES =
+      "it has run here, and still has members on the source; stop those";
+
   private static final String NOT_WHOLE = "; to copy that, run 'almadia mirrors alter --whole'";
 
   /** Refusals that another round would get again. */
@@ -117,9 +120,13 @@ public final class OffsetRound {
       this.name = name;
     }
 
+    void addGap(MirrorGapKind kind, String topic, String why) {
+      gaps.computeIfAbsent(kind, same -> new TreeMap<>()).putIfAbsent(topic, why);
+    }
+
     void lacks(MirrorGapKind kind, String topic, String why) {
       topics.add(topic);
-      gaps.computeIfAbsent(kind, same -> new TreeMap<>()).putIfAbsent(topic, why);
+      addGap(kind, topic, why);
       if (state != MIRROR_GROUP_STATE_NOT_COPIED) {
         is(
             kind == MIRROR_GAP_KIND_BEHIND
@@ -191,9 +198,7 @@ public final class OffsetRound {
     if (hasMoved) {
       verdict.is(
           MIRROR_GROUP_STATE_MOVED,
-          group.runsThere()
-              ? "it has run here, and still has members on the source; stop those"
-              : "it has members or commits here");
+          group.runsThere() ? ON_BOTH_SIDES : "it has members or commits here");
     } else if (group.runsThere()) {
       verdict.is(MIRROR_GROUP_STATE_WAITING, "it has members on the source; stop them first");
     } else if (commitsWithoutMembers(group)) {
@@ -202,6 +207,10 @@ public final class OffsetRound {
           "it has just committed on the source without members; stop its consumers first");
     }
     List<OffsetToCommit> changed = changes(group, known, verdict);
+    if (hasMoved && group.runsThere()) {
+      verdict.topics.forEach(
+          topic -> verdict.addGap(MIRROR_GAP_KIND_LEFT_OUT, topic, ON_BOTH_SIDES));
+    }
     CopyOffsets.Builder rest = template.toBuilder();
     // The source's side of a group that has moved expires, or is cleaned up.
     if (!hasMoved) {

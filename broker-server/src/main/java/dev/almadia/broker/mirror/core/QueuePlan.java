@@ -140,6 +140,7 @@ public final class QueuePlan {
   /** Empty if the queue stays as it is. */
   private Optional<StoredQueue> copyOf(QueueInfo info, TopicImage topic, MirrorReports reports) {
     QueueImage old = QueueImage.find(image, name, topic.name());
+    boolean runsThere = info.getWorkerCount() + info.getStats().getLeased() > 0;
     if (old != null && old.origin().getUsed()) {
       raise(
           MirrorGroupState.MIRROR_GROUP_STATE_MOVED,
@@ -150,10 +151,15 @@ public final class QueuePlan {
             topic.name(),
             "it has run here, so it no longer follows, and jobs that the source has finished since may run twice"
                 + toFollowAgain());
+      } else if (topic.isMirrored() && runsThere) {
+        gap(
+            LEFT_OUT,
+            topic.name(),
+            "it has run here, and the source has heard from its workers lately; stop those, or jobs run twice");
       }
       return Optional.empty();
     }
-    if (info.getWorkerCount() + info.getStats().getLeased() > 0) {
+    if (runsThere) {
       raise(
           MirrorGroupState.MIRROR_GROUP_STATE_WAITING,
           "the source has heard from its workers lately; stop them there");
@@ -269,7 +275,7 @@ public final class QueuePlan {
       return; // As with topics, the promotion makes the settings local.
     }
     if (!source.lacking().isEmpty()) {
-      gaps(LEFT_OUT, source.lacking());
+      gaps(MirrorCode.SETTINGS_NOT_COPIED, LEFT_OUT, source.lacking());
     }
     if (!queues.stream()
         .allMatch(
@@ -279,6 +285,7 @@ public final class QueuePlan {
                     && queue.origin().getMirrorId() == mirrorId)) {
       if (!QueueImage.withDefaults(config).equals(QueueImage.withDefaults(before.getConfig()))) {
         gaps(
+            MirrorCode.SETTINGS_NOT_COPIED,
             LEFT_OUT,
             "its settings differ, and stay because it was changed or used here, or has other topics"
                 + toFollowAgain());
@@ -298,6 +305,7 @@ public final class QueuePlan {
     }
     if (!target.isEmpty()) {
       gaps(
+          MirrorCode.SETTINGS_NOT_COPIED,
           LEFT_OUT,
           "the mirror lacks its dead-letter topic '"
               + SafeText.of(target)
@@ -324,7 +332,7 @@ public final class QueuePlan {
           .filter(topics::containsKey)
           .forEach(status::addTopics);
     }
-    gaps(isPassing ? BEHIND : LEFT_OUT, why);
+    gaps(MirrorCode.QUEUES_NOT_COPIED, isPassing ? BEHIND : LEFT_OUT, why);
   }
 
   /** The state with the highest number counts. */
@@ -334,17 +342,19 @@ public final class QueuePlan {
     }
   }
 
-  private void gaps(MirrorGapKind kind, String why) {
+  private void gaps(MirrorCode code, MirrorGapKind kind, String why) {
     for (String topic : status.getTopicsCount() == 0 ? List.of("") : status.getTopicsList()) {
-      gap(kind, topic, why);
+      gap(code, kind, topic, why);
     }
   }
 
   private void gap(MirrorGapKind kind, String topic, String why) {
+    gap(MirrorCode.QUEUES_NOT_COPIED, kind, topic, why);
+  }
+
+  private void gap(MirrorCode code, MirrorGapKind kind, String topic, String why) {
     gaps.add(
-        MirrorCode.QUEUES_NOT_COPIED
-            .gap(kind, topic, "queue group '" + SafeText.of(name) + "': " + why)
-            .toBuilder()
+        code.gap(kind, topic, "queue group '" + SafeText.of(name) + "': " + why).toBuilder()
             .setGroup(name)
             .build());
   }

@@ -175,6 +175,17 @@ class OffsetRoundTest {
   }
 
   @Test
+  void aGroupThatIsFurtherHereIsDetachedWhileItHasMembersThere() {
+    hasHere(50);
+    running.add("billing");
+    assertThat(roundWith(40)).isEqualTo("LEFT_OUT MOVED");
+    assertThat(MirrorGaps.detachedTopics(round.compared(List.of()))).containsExactly("orders");
+    running.clear();
+    roundWith(40);
+    assertThat(MirrorGaps.detachedTopics(round.compared(List.of()))).isEmpty();
+  }
+
+  @Test
   void aCommitFromBeforeAnAdoptionYieldsOnlyToANewerOne() {
     hasHere(50);
     origin.setAdoptedMs(9_000);

@@ -147,6 +147,22 @@ class QueuePlanTest {
   }
 
   @Test
+  void aUsedQueueIsDetachedOnlyIfItGoesOnAtTheSource() {
+    round();
+    put(queue().groupWith(queue().claimed()));
+    source.getConfigBuilder().setPaused(true);
+    round();
+    assertThat(MirrorGaps.detachedTopics(compared)).isEmpty();
+    source.getQueuesBuilder(0).setWorkerCount(1);
+    round();
+    assertThat(MirrorGaps.detachedTopics(compared)).containsExactly("jobs");
+    source.getQueuesBuilder(0).clearWorkerCount();
+    there.setOldestOffset(5);
+    round();
+    assertThat(MirrorGaps.detachedTopics(compared)).containsExactly("jobs");
+  }
+
+  @Test
   void aClaimDefeatsAMoveOrDeletionThatWasPlannedBeforeIt() {
     round();
     there.setOldestOffset(8);
