@@ -214,7 +214,7 @@ class MarkObjectStoreResponse(_message.Message):
     def __init__(self, was_marked: bool = ...) -> None: ...
 
 class MirrorOrigin(_message.Message):
-    __slots__ = ["adopted_ms", "all_settings", "forced", "mirror", "mirror_id", "promoted", "promoting_until_ms", "revision", "skip_offsets", "source_uuid"]
+    __slots__ = ["adopted_ms", "all_settings", "forced", "mirror", "mirror_id", "promoted", "promoting_until_ms", "revision", "skip_offsets", "source_uuid", "upstream_cluster_ids"]
     ADOPTED_MS_FIELD_NUMBER: _ClassVar[int]
     ALL_SETTINGS_FIELD_NUMBER: _ClassVar[int]
     FORCED_FIELD_NUMBER: _ClassVar[int]
@@ -225,6 +225,7 @@ class MirrorOrigin(_message.Message):
     REVISION_FIELD_NUMBER: _ClassVar[int]
     SKIP_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     SOURCE_UUID_FIELD_NUMBER: _ClassVar[int]
+    UPSTREAM_CLUSTER_IDS_FIELD_NUMBER: _ClassVar[int]
     adopted_ms: int
     all_settings: bool
     forced: bool
@@ -235,7 +236,8 @@ class MirrorOrigin(_message.Message):
     revision: int
     skip_offsets: int
     source_uuid: str
-    def __init__(self, mirror: _Optional[str] = ..., mirror_id: _Optional[int] = ..., source_uuid: _Optional[str] = ..., revision: _Optional[int] = ..., promoted: bool = ..., promoting_until_ms: _Optional[int] = ..., skip_offsets: _Optional[int] = ..., adopted_ms: _Optional[int] = ..., forced: bool = ..., all_settings: bool = ...) -> None: ...
+    upstream_cluster_ids: str
+    def __init__(self, mirror: _Optional[str] = ..., mirror_id: _Optional[int] = ..., source_uuid: _Optional[str] = ..., revision: _Optional[int] = ..., promoted: bool = ..., promoting_until_ms: _Optional[int] = ..., skip_offsets: _Optional[int] = ..., adopted_ms: _Optional[int] = ..., forced: bool = ..., all_settings: bool = ..., upstream_cluster_ids: _Optional[str] = ...) -> None: ...
 
 class Partition(_message.Message):
     __slots__ = ["backup_age_ms", "commit_index", "compacted_before", "compaction_late_ms", "copy_bytes", "group_id", "high_watermark", "leader_broker_id", "leaving_broker_ids", "log_bytes", "log_end_offset", "log_start_offset", "partition", "replicas", "segment_bytes", "segments", "target_broker_ids", "term", "topic", "upload_late_ms", "uploaded_bytes", "uploaded_local_bytes"]

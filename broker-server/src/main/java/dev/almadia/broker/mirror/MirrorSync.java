@@ -237,6 +237,10 @@ final class MirrorSync {
               : note;
         });
     topicProblems = round.problems;
+    // An adoption ends the gaps that the round before it has found.
+    results.computeIfPresent(
+        MirrorCode.SETTINGS_NOT_COPIED,
+        (code, before) -> MirrorGaps.afterPartOf(before, round.compared()));
     return round;
   }
 

@@ -78,7 +78,7 @@ public final class Adoptions {
     return difference.isEmpty()
         ? ""
         : difference
-            + ". Save what you need, and run 'almadia mirrors alter "
+            + ". If that may pass, repeat --adopt. Otherwise save what you need, and run 'almadia mirrors alter "
             + mirror.getMirror()
             + " --copy-anew "
             + topic.name()
