@@ -131,10 +131,11 @@ public record QueueImage(StoredQueueGroup group, StoredQueue queue, TopicImage t
     return topic.isMirrored() && isCopy();
   }
 
-  /** Whether it still has its position from before a mirror adopted its topic. */
+  /** Whether it has been neither copied nor used since its topic was adopted or copied anew. */
   public boolean isAdopted() {
     return topic.isMirrored()
-        && queue.getId() < topic.origin().getRevision()
+        && topic.origin().getAdoptedMs() > 0
+        && !origin().getCopied()
         && !origin().getUsed();
   }
 

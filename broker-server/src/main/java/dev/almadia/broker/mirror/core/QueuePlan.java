@@ -131,7 +131,7 @@ public final class QueuePlan {
       gap(
           LEFT_OUT,
           topic,
-          "the source lacks it, so it keeps its position from before the adoption; move it with 'almadia queues seek', or delete it");
+          "the source lacks it, so it may repeat jobs from before the adoption; move it with 'almadia queues seek', or delete it");
     }
     return old.isStandby()
         && (sourceRevision == 0 || sourceRevision > old.origin().getSourceRevision());

@@ -230,6 +230,15 @@ class QueuePlanTest {
   }
 
   @Test
+  void aQueueOfATopicThatWasCopiedAnewIsNamedIfTheSourceLacksIt() {
+    var queue = StoredQueue.newBuilder().setTopic("jobs").setTopicId(image.topic("jobs").topicId());
+    put(StoredQueueGroup.newBuilder().setGroup("mail").addQueues(queue));
+    source.clear();
+    assertThat(plan()).isEmpty();
+    assertThat(gapKinds()).containsExactly(MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT);
+  }
+
+  @Test
   void deadLettersGoOnlyToATopicOfTheMirror() {
     source.getConfigBuilder().setDeadLetterTopic("dead");
     round();
@@ -289,7 +298,9 @@ class QueuePlanTest {
             .setPutMirror(
                 StoredMirror.newBuilder()
                     .setMirror(Mirror.newBuilder().setMirror(mirror).setWhole(isWhole))));
-    setOrigin("jobs", MirrorOrigin.newBuilder().setMirror(mirror).setMirrorId(image.revision()));
+    setOrigin(
+        "jobs",
+        MirrorOrigin.newBuilder().setMirror(mirror).setMirrorId(image.revision()).setAdoptedMs(1));
   }
 
   private void promote() {
