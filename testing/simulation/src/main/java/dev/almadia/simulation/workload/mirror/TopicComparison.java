@@ -148,6 +148,12 @@ final class TopicComparison {
     if (copy.copiedStart > source.start) {
       add("lacks the offsets " + source.start + ":" + copy.copiedStart + where, 0, true);
     }
+    if (end < source.start) {
+      add(
+          "ends at " + end + ", before the source's start" + where,
+          NEVER,
+          copy.state.getDiverged());
+    }
     Set<Long> equal = new HashSet<>();
 
     SourceLog.Item missing = null;
