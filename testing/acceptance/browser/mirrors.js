@@ -72,6 +72,7 @@ async function assertOffers(user, count) {
     for (const name of names) assert.equal(await user.main.getByRole('button', { name, exact: true }).count(), count, name);
   }
   assert.equal(await user.row('retention.time').getByRole('button').count(), count);
+  assert.equal(await user.row('dedup.window').getByRole('button').count(), count);
   assert.equal(await user.row('durability').getByRole('button').count(), 1);
 }
 

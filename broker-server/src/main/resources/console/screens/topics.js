@@ -254,6 +254,9 @@ const subjectCell = (subject) =>
 
 /** @param {Api.Topic} topic */
 function settingsTab(topic) {
+  /** @param {{key: string, copied?: boolean}} row */
+  const isCopied = ({ key, copied }) =>
+    topic.config?.mirroredFrom?.allSettings ? !/^(tiering|local|durability|replication)/.test(key) : copied;
   /** @type {(Omit<TopicSetting, 'field'> & {value: string, order: () => Order})[]} */
   const rows = [
     ...TOPIC_SETTINGS.map((setting) => ({
@@ -295,7 +298,7 @@ function settingsTab(topic) {
         ['Source', (row) => (row.value === row.fallback ? muted('default') : badge('topic', 'accent')), 'short'],
         [
           'Actions',
-          (row) => (row.copied && isMirrored(topic.config) ? mirrorBadge(topic) : orderButton('Change', row.order, 'small')),
+          (row) => (isMirrored(topic.config) && isCopied(row) ? mirrorBadge(topic) : orderButton('Change', row.order, 'small')),
           'actions',
         ],
       ]),
