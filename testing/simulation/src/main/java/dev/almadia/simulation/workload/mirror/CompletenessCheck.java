@@ -33,6 +33,7 @@ final class CompletenessCheck {
   private final CopySite site;
   private final String mirror;
   private String latest = "no answer";
+  private String refusal = "none";
 
   /** Both verdicts on some topics. */
   private record Verdicts(boolean isComplete, List<TopicComparison.Difference> differences) {
@@ -77,7 +78,7 @@ final class CompletenessCheck {
           }
         },
         open::isEmpty,
-        () -> latest);
+        () -> latest + "; last refusal: " + refusal);
   }
 
   private boolean isPromoted(String topic) {
@@ -104,7 +105,7 @@ final class CompletenessCheck {
                     judged.accept(judge(answer.getCompleteness(), askedMs, topics, seen));
                   }
                 }),
-        problem -> latest = problem.toString());
+        problem -> refusal = problem.toString());
   }
 
   /** A topic that is copied anew has another id, and an earlier answer says nothing about it. */

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.simulation.check.RecordLedger;
 import dev.almadia.v1.CommittedOffset;
 import dev.almadia.v1.SchemaVersion;
@@ -99,6 +100,14 @@ final class TopicComparison {
   }
 
   private void compareSchemas(List<SchemaVersion> here) {
+    // A record may use the schema of any subject.
+    if (!site.source.registry.versions.isEmpty()
+        && site.cluster.image().topic(TopicNames.SCHEMAS) == null) {
+      add(
+          "lacks the whole registry",
+          NEVER,
+          !site.canPlace(Math.min(3, site.cluster.world().options().brokers())));
+    }
     for (SourceRegistry.Registered there : site.source.registry.versions) {
       if (there.subject().equals(SourceRegistry.subjectOf(name))
           && here.stream()
