@@ -222,6 +222,8 @@ public final class FetchPlan {
 
   /** A full list replaces its newest item, so the lag may be overstated but never understated. */
   private void noteEnd(long offset, long timeMs) {
+    // An end that the source has lost would never be reached.
+    seenEnds.removeIf(seen -> seen.offset() > offset);
     if (seenEnds.size() == SEEN_ENDS_MAX) {
       seenEnds.removeLast();
     }

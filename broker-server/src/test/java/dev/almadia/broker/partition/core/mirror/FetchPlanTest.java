@@ -165,6 +165,14 @@ class FetchPlanTest {
   }
 
   @Test
+  void theLagEndsIfTheSourceLosesWhatWasNotCopiedYet() {
+    take(records("first", 0, 9, batch("a", 3)));
+    take(records("second", 0, 4));
+    assertThat(take(records("second", 0, 4, batch("a", 3))).state().getCaughtUpMs())
+        .isEqualTo(nowMs);
+  }
+
+  @Test
   void theLagCountsFromWhenTheSourceHadWhatIsCopiedNow() {
     assertThat(take(records("first", 0, 5, batch("a", 3))).state().getCaughtUpMs())
         .isEqualTo(1_000);
