@@ -26,7 +26,8 @@ async function staysQuietWithoutMirrors(user) {
   await user.sees('Healthy');
   await user.page.waitForResponse(/ListTopics/);
   assert.equal(calls, 0);
-  assert.doesNotMatch(await user.main.innerText(), /mirror/i);
+  // The footnote on counts names mirrors in every cluster.
+  assert.doesNotMatch((await user.main.innerText()).replace(/^≤ marks.*/m, ''), /mirror/i);
 }
 
 /** @type {Step} */
