@@ -5,6 +5,7 @@ import dev.almadia.v1.BrokerSetting;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -197,6 +198,9 @@ public record BrokerConfig(
    * @param memtableBytes a write buffer of the store
    * @param blockCacheBytes blocks that the store read
    * @param schemaBytes all schemas of the registry
+   * @param heapBytes the heap that settings with the value {@code auto} divide
+   * @param bounds the other {@code *-memory-bytes} settings by name, except those that are {@code
+   *     auto}
    */
   public record Memory(
       long tailCacheBytes,
@@ -204,7 +208,32 @@ public record BrokerConfig(
       long peerQueueBytes,
       long memtableBytes,
       long blockCacheBytes,
-      long schemaBytes) {
+      long schemaBytes,
+      long heapBytes,
+      Map<String, Long> bounds) {
+    public Memory {
+      bounds = Map.copyOf(bounds);
+    }
+
+    /** The bounds that 0.4.0 had. The others follow from this JVM's heap. */
+    public Memory(
+        long tailCacheBytes,
+        long inflightBytes,
+        long peerQueueBytes,
+        long memtableBytes,
+        long blockCacheBytes,
+        long schemaBytes) {
+      this(
+          tailCacheBytes,
+          inflightBytes,
+          peerQueueBytes,
+          memtableBytes,
+          blockCacheBytes,
+          schemaBytes,
+          Runtime.getRuntime().maxMemory(),
+          Map.of());
+    }
+
     /** The bounds that 0.3.0 had, with the default for schemas. */
     public Memory(
         long tailCacheBytes,

@@ -15,9 +15,11 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -347,13 +349,21 @@ final class ConfigValues {
   }
 
   private BrokerConfig.Memory memory() throws ConfigException {
+    Map<String, Long> bounds = new HashMap<>();
+    for (Bound bound : Bound.values()) {
+      if (bound != Bound.SCHEMAS && !required(bound.setting()).equalsIgnoreCase("auto")) {
+        bounds.put(bound.setting().key(), bytes(bound.setting(), MIB, 1024 * GIB));
+      }
+    }
     return new BrokerConfig.Memory(
         bytes(Setting.TAIL_CACHE_BYTES, MIB, 64 * GIB),
         bytes(Setting.INFLIGHT_BYTES, 8 * MIB, 16 * GIB),
         bytes(Setting.PEER_QUEUE_BYTES, 8 * MIB, GIB),
         bytes(Setting.MEMTABLE_BYTES, MIB, 4 * GIB),
         bytes(Setting.BLOCK_CACHE_BYTES, MIB, 64 * GIB),
-        bytes(Setting.SCHEMA_MEMORY_BYTES, MIB, GIB));
+        bytes(Setting.SCHEMA_MEMORY_BYTES, MIB, GIB),
+        Runtime.getRuntime().maxMemory(),
+        bounds);
   }
 
   private BrokerConfig.Threads threads() throws ConfigException {

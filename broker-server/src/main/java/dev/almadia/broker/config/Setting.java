@@ -125,6 +125,20 @@ public enum Setting {
       "schema-memory-bytes",
       "128MiB",
       "limit of all registered schemas, which each broker holds in its heap"),
+  GROUP_MEMORY_BYTES("group-memory-bytes", "auto", "heap for consumer groups and their offsets"),
+  PRODUCER_MEMORY_BYTES("producer-memory-bytes", "auto", "heap for producers and record ids"),
+  TRANSACTION_MEMORY_BYTES(
+      "transaction-memory-bytes", "auto", "heap for transactions and transactional ids"),
+  JOB_MEMORY_BYTES("job-memory-bytes", "auto", "heap for unfinished and delayed jobs"),
+  METADATA_MEMORY_BYTES(
+      "metadata-memory-bytes", "auto", "heap for definitions of topics and queues"),
+  CALL_MEMORY_BYTES("call-memory-bytes", "auto", "heap for open calls, streams and sessions"),
+  REQUEST_MEMORY_BYTES("request-memory-bytes", "auto", "heap for requests in progress"),
+  RESPONSE_MEMORY_BYTES(
+      "response-memory-bytes", "auto", "heap for responses that clients have not read"),
+  PEER_MEMORY_BYTES("peer-memory-bytes", "auto", "heap for the send queues to all other brokers"),
+  CACHE_MEMORY_BYTES(
+      "cache-memory-bytes", "auto", "heap for parsed schemas, segment indexes and read buffers"),
   INFLIGHT_BYTES(
       "inflight-bytes", "64MiB", "memory for uncommitted writes, shared by all partitions"),
   PEER_QUEUE_BYTES("peer-queue-bytes", "32MiB", "size of the send queue to each other broker"),
@@ -262,6 +276,11 @@ public enum Setting {
     return switch (this) {
       case GRPC_REFLECTION, HTTP_API, HTTP_ORIGINS, HTTP_HOSTS, TRANSACTION_TIMEOUT_MAX_MS -> true;
       case SCHEMA_REGISTRY -> true;
+      case GROUP_MEMORY_BYTES, PRODUCER_MEMORY_BYTES, TRANSACTION_MEMORY_BYTES -> true;
+      case JOB_MEMORY_BYTES, METADATA_MEMORY_BYTES, CALL_MEMORY_BYTES -> true;
+      case REQUEST_MEMORY_BYTES, RESPONSE_MEMORY_BYTES, PEER_MEMORY_BYTES, CACHE_MEMORY_BYTES ->
+          true;
+
       case CERTS, INSECURE, ADMINS, BROKER_NAMES, METRICS_OPEN -> true;
       case JWT_ISSUER, JWT_AUDIENCE, JWT_KEYS, JWT_CONSOLE_CLIENT -> true;
       case JWT_SCOPE, JWT_GROUPS_CLAIM, JWT_CA -> true;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metrics.Measurements;
@@ -122,6 +123,9 @@ public interface BrokerContext {
 
   /** Decides what callers may do. */
   AccessControl access();
+
+  /** Who holds how much of this broker's heap. */
+  MemoryBounds memory();
 
   /**
    * Calls the listener after each change of the Raft group's view, to wake long polls. It runs on

@@ -13,6 +13,7 @@ import dev.almadia.broker.cluster.membership.Readiness;
 import dev.almadia.broker.cluster.membership.RepairNote;
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -98,6 +99,7 @@ public final class RunningBroker implements ControlContext {
   private final LogStore store;
   private final MeterRegistry meters;
   private final Platform platform;
+  private final MemoryBounds memory;
   private final LeaderCache leaders = new LeaderCache();
   private final ViewHub hub = new ViewHub();
   private final MetadataStateMachine metadata = new MetadataStateMachine();
@@ -153,6 +155,7 @@ public final class RunningBroker implements ControlContext {
   public RunningBroker(
       BrokerConfig config, Base base, BiConsumer<String, Throwable> onFatal, Restarts restarts) {
     this.config = config;
+    memory = new MemoryBounds(config.brokerId(), config.memory());
     this.identity = base.identity();
     TimedReads reads = new TimedReads(base.platform().environment()::nanoTime);
     this.store = reads.of(LogStore.class, base.store());
@@ -606,6 +609,11 @@ public final class RunningBroker implements ControlContext {
   @Override
   public Deadline.Ticker ticker() {
     return platform.ticker();
+  }
+
+  @Override
+  public MemoryBounds memory() {
+    return memory;
   }
 
   @Override

@@ -4,6 +4,7 @@ package dev.almadia.broker.partition;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.config.ObjectStoreConfig;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
@@ -89,6 +90,8 @@ import org.jspecify.annotations.Nullable;
  * handed out, and batches are passed from node to node.
  */
 final class LiveBroker implements BrokerContext {
+  private final MemoryBounds memory = MemoryBounds.detached();
+
   private final AccessControl access = new TestAccess().control;
 
   /** Runs the callbacks of calls to other brokers. It outlives a kill, as the channels do. */
@@ -480,5 +483,10 @@ final class LiveBroker implements BrokerContext {
     public int random(int bound) {
       return ThreadLocalRandom.current().nextInt(bound);
     }
+  }
+
+  @Override
+  public MemoryBounds memory() {
+    return memory;
   }
 }

@@ -42,6 +42,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -316,7 +317,14 @@ public final class SimBroker implements BrokerWatch {
         BrokerConfig.LogFormat.TEXT,
         new BrokerConfig.Timing(50, 1_500, 150, (int) HAND_OVER_MILLIS, STALL_LIMIT_MILLIS, 0),
         new BrokerConfig.Memory(
-            1 << 20, world.options().limits().budgetBytes(), 1 << 20, 1 << 20, 1 << 20, 1 << 20),
+            1 << 20,
+            world.options().limits().budgetBytes(),
+            1 << 20,
+            1 << 20,
+            1 << 20,
+            1 << 20,
+            2L << 30,
+            Map.of()),
         new BrokerConfig.Threads(world.options().shards(), 2, 64),
         new BrokerConfig.Limits(
             1_000,

@@ -110,7 +110,9 @@ public enum Feature {
   /** Encode frames records as Confluent's clients do. Earlier versions would misread some. */
   CONFLUENT_FRAMING("confluent-framing", 4),
   /** Mirrors also copy all topic settings, schemas, queue groups and deletions of groups. */
-  WHOLE_MIRRORS("whole-mirrors", 4);
+  WHOLE_MIRRORS("whole-mirrors", 4),
+  /** Groups, transactional ids, queues and schemas record the principal that they belong to. */
+  OWNERS("owners", 4);
 
   private final String apiName;
   private final int level;

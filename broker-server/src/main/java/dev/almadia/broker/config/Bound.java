@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.config;
+
+/**
+ * The parts of the heap that clients can fill. Each has a setting, whose default {@code auto} is a
+ * percentage of what the settings with a fixed default leave of the heap.
+ */
+public enum Bound {
+  GROUPS(
+      Setting.GROUP_MEMORY_BYTES,
+      12,
+      16,
+      "consumer groups and their offsets",
+      "delete unused groups with 'almadia groups delete'"),
+  PRODUCERS(
+      Setting.PRODUCER_MEMORY_BYTES,
+      14,
+      16,
+      "producers and record ids",
+      "use fewer producer names, or a shorter dedup.window"),
+  TRANSACTIONS(
+      Setting.TRANSACTION_MEMORY_BYTES,
+      6,
+      8,
+      "transactions and transactional ids",
+      "end open transactions, use shorter timeouts and fewer transactional ids"),
+  JOBS(
+      Setting.JOB_MEMORY_BYTES,
+      10,
+      16,
+      "unfinished and delayed jobs",
+      "finish jobs, or delete unused queues with 'almadia queues delete'"),
+  METADATA(
+      Setting.METADATA_MEMORY_BYTES,
+      4,
+      16,
+      "definitions of topics and queues",
+      "delete unused topics, labels or queues"),
+  CALLS(
+      Setting.CALL_MEMORY_BYTES,
+      8,
+      16,
+      "open calls, streams and sessions",
+      "limit the principal's calls with 'almadia quotas set --calls'"),
+  REQUESTS(
+      Setting.REQUEST_MEMORY_BYTES,
+      16,
+      32,
+      "requests in progress",
+      "limit the principal's writes with 'almadia quotas set --in'"),
+  RESPONSES(
+      Setting.RESPONSE_MEMORY_BYTES,
+      14,
+      32,
+      "responses that clients have not read",
+      "limit the principal's reads with 'almadia quotas set --out'"),
+  PEERS(
+      Setting.PEER_MEMORY_BYTES,
+      6,
+      32,
+      "the send queues to all other brokers",
+      "check the network between the brokers"),
+  CACHES(
+      Setting.CACHE_MEMORY_BYTES,
+      10,
+      16,
+      "parsed schemas, segment indexes and read buffers",
+      "retry later"),
+
+  SCHEMAS(Setting.SCHEMA_MEMORY_BYTES, 0, 0, "schemas", "delete unused versions permanently");
+
+  /**
+   * The defaults of schemas, uncommitted writes, the tail cache and the object cache, and 64 MiB
+   * for an idle broker.
+   */
+  private static final long FIXED_BYTES = (128L + 64 + 16 + 64 + 64) << 20;
+
+  private final Setting setting;
+  private final int percent;
+  private final int leastMib;
+  private final String content;
+  private final String remedy;
+
+  Bound(Setting setting, int percent, int leastMib, String content, String remedy) {
+    this.setting = setting;
+    this.percent = percent;
+    this.leastMib = leastMib;
+    this.content = content;
+    this.remedy = remedy;
+  }
+
+  public Setting setting() {
+    return setting;
+  }
+
+  /** What this memory holds, in words for messages. */
+  public String content() {
+    return content;
+  }
+
+  /** How to make room without raising the setting. */
+  public String remedy() {
+    return remedy;
+  }
+
+  /** Whether it holds replicated state, which stays until it is deleted or expires. */
+  public boolean isReplicated() {
+    return switch (this) {
+      case GROUPS, PRODUCERS, TRANSACTIONS, JOBS, METADATA, SCHEMAS -> true;
+      case CALLS, REQUESTS, RESPONSES, PEERS, CACHES -> false;
+    };
+  }
+
+  /** The limit in bytes. */
+  public long limit(BrokerConfig.Memory memory) {
+    if (this == SCHEMAS) {
+      return memory.schemaBytes();
+    }
+    // A fifth of the heap stays free for the garbage collector.
+    long divided = Math.max(memory.heapBytes() / 5 * 4 - FIXED_BYTES, memory.heapBytes() / 3);
+    return memory
+        .bounds()
+        .getOrDefault(setting.key(), Math.max(leastMib, (divided >> 20) * percent / 100) << 20);
+  }
+}
