@@ -8,11 +8,14 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.v1.ErrorReason;
+import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Counts who holds how much of each {@link Bound} on this broker. Any thread.
@@ -21,7 +24,15 @@ import java.util.TreeMap;
  * {@link #checkGrowth}, before it proposes, so brokers with different heaps agree.
  */
 public final class MemoryBounds {
+  /**
+   * A limit that principals share, and that no setting raises.
+   *
+   * @param content what it counts, such as "groups of a coordinator"
+   */
+  public record Watched(String content, String remedy, Supplier<FairShares.Usage> usage) {}
+
   private final int brokerId;
+  private volatile List<Watched> watched = List.of();
   private final Map<Bound, FairShares> shares = new EnumMap<>(Bound.class);
 
   /** The latest reports of other brokers, by broker id. */
@@ -42,6 +53,17 @@ public final class MemoryBounds {
 
   public FairShares of(Bound bound) {
     return Objects.requireNonNull(shares.get(bound));
+  }
+
+  /** Lets health warn of a limit that is no {@link Bound}. Any thread may call the supplier. */
+  public synchronized void watch(String content, String remedy, Supplier<FairShares.Usage> usage) {
+    List<Watched> all = new ArrayList<>(watched);
+    all.add(new Watched(content, remedy, usage));
+    watched = List.copyOf(all);
+  }
+
+  public List<Watched> watched() {
+    return watched;
   }
 
   /** Replaces what is known of the other brokers. */
