@@ -21,7 +21,6 @@ import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.partition.tier.SavedPartition;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Retryable;
-import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -113,8 +112,7 @@ public final class TopicRestores {
             call.caller(),
             Permission.PERMISSION_CLUSTER_ADMINISTER,
             "",
-            new AccessControl.Origin(
-                null, TopicServiceGrpc.getCreateTopicMethod().getFullMethodName()))
+            call.origin(TopicServiceGrpc.getCreateTopicMethod()))
         .require();
     Features.check(Feature.OBJECT_STORE, context.image()).require();
     if (request.getRestoreHistory() > 1) {

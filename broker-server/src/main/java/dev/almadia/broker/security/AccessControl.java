@@ -202,11 +202,21 @@ public final class AccessControl {
   }
 
   public Decision<Ok> check(Caller caller, Permission permission, String resource, Origin origin) {
+    return check(caller, permission, resource, resource, origin);
+  }
+
+  /** Checks a resource that the request does not name. A refusal calls it {@code shown}. */
+  public Decision<Ok> check(
+      Caller caller, Permission permission, String resource, String shown, Origin origin) {
     return isOff() || holdsFor(caller, permission, resource, origin.method())
         ? Decision.ok()
         : enforce(
             Decision.refuse(
-                refusal(caller, Actions.of(permission, origin.method()), resource, resource)),
+                refusal(
+                    caller,
+                    Actions.of(permission, caller.callOf(origin.method())),
+                    resource,
+                    shown)),
             caller,
             origin);
   }

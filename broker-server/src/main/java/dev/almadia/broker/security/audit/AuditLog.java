@@ -58,7 +58,9 @@ public final class AuditLog {
   public record Call(String principal, String address, String method) {
     /** Leaves out the port, so that a caller's connections count together. */
     public static Call of(Caller caller, @Nullable SocketAddress address, String method) {
-      return new Call(caller.principal(), hostOf(address), method);
+      // The caller of a forwarded call has the client's address.
+      return new Call(
+          caller.principal(), caller.host().isEmpty() ? hostOf(address) : caller.host(), method);
     }
   }
 

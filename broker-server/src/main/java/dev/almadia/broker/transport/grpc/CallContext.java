@@ -3,12 +3,14 @@ package dev.almadia.broker.transport.grpc;
 
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.transport.core.Hop;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -110,6 +112,12 @@ public record CallContext(
         KEY,
         new CallContext(
             hop, isChecksummed, shown, clientBytesMax, topicId, connection, known, Context.ROOT));
+  }
+
+  /** This call as the audit log names it. */
+  public AccessControl.Origin origin(MethodDescriptor<?, ?> method) {
+    return new AccessControl.Origin(
+        connection instanceof SocketAddress address ? address : null, method.getFullMethodName());
   }
 
   /** Whether the user agent is that of the Java client, of any version. */
