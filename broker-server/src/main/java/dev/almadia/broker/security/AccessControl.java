@@ -234,6 +234,31 @@ public final class AccessControl {
             origin);
   }
 
+  /**
+   * The rights of a call that is about to be checked for the first time.
+   *
+   * @param check repeats that check; it runs only after a change of rights, or an expiry
+   */
+  public CallRights follow(Caller caller, CallRights check) {
+    return new CallRights() {
+      private long checkedRevision = revision();
+      private Decision<Ok> verdict = Decision.ok();
+
+      @Override
+      public synchronized Decision<Ok> check() {
+        long revision = revision();
+        if (!verdict.isRefused()
+            && isEnforced()
+            && (revision != checkedRevision
+                || (caller.expireTimeMs() != Caller.NEVER && !isValid(caller)))) {
+          checkedRevision = revision;
+          verdict = check.check();
+        }
+        return verdict;
+      }
+    };
+  }
+
   /** Checks that the caller uses TLS and that its credentials are still valid. */
   public Decision<Ok> checkCaller(Caller caller, boolean isEncrypted, Origin origin) {
     return isOff()
