@@ -298,6 +298,18 @@ public enum Metric {
 
   CACHE_BYTES(
       Kind.GAUGE, "almadia.cache.bytes", "bytes", "Recent entries in memory (tail-cache-bytes)"),
+  MEMORY_USED_BYTES(
+      Kind.GAUGE,
+      "almadia.memory.used.bytes",
+      "bytes",
+      "Estimated heap that counts toward a memory setting",
+      "bound"),
+  MEMORY_LIMIT_BYTES(
+      Kind.GAUGE,
+      "almadia.memory.limit.bytes",
+      "bytes",
+      "Value of a memory setting, also if it is auto",
+      "bound"),
   READ_ALLOCATED_BYTES(
       Kind.COUNTER,
       "almadia.read.allocated.bytes",

@@ -3,6 +3,9 @@ package dev.almadia.broker.server;
 
 import com.sun.management.OperatingSystemMXBean;
 import dev.almadia.broker.cluster.DiskGuard;
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.routing.ViewHub;
 import dev.almadia.raft.shard.RaftNode;
@@ -88,5 +91,13 @@ final class BrokerMeters {
     Metric.STORE_READ_ENTRIES.read(meters, counters, StoreCounters::readEntries);
     Metric.STORE_READ_BYTES.read(meters, counters, StoreCounters::readBytes);
     Metric.STORE_CORRUPT_READS.read(meters, counters, StoreCounters::corruptReads);
+  }
+
+  static void register(MeterRegistry meters, MemoryBounds memory) {
+    for (Bound bound : Bound.values()) {
+      String name = bound.setting().key();
+      Metric.MEMORY_USED_BYTES.read(meters, memory.of(bound), FairShares::used, name);
+      Metric.MEMORY_LIMIT_BYTES.read(meters, memory.of(bound), FairShares::limit, name);
+    }
   }
 }

@@ -6,8 +6,10 @@ import dev.almadia.broker.cluster.membership.BrokerClocks;
 import dev.almadia.broker.cluster.membership.PeerDirectory;
 import dev.almadia.broker.cluster.membership.PeerDiskPositions;
 import dev.almadia.broker.cluster.membership.PeerExchange;
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.routing.BrokerIdentity;
@@ -64,7 +66,8 @@ final class PeerConnections implements AutoCloseable {
       BrokerConfig config,
       RunningBroker.Base base,
       Supplier<MetadataImage> images,
-      BrokerClocks clocks) {
+      BrokerClocks clocks,
+      MemoryBounds memory) {
     this.self = config.brokerId();
     this.identity = base.identity();
     this.platform = base.platform();
@@ -95,7 +98,8 @@ final class PeerConnections implements AutoCloseable {
                 directory,
                 platform.linkTimers(),
                 platform.environment()::nanoTime,
-                config.memory().peerQueueBytes()),
+                config.memory().peerQueueBytes(),
+                memory.of(Bound.PEERS)),
             relay);
   }
 

@@ -165,7 +165,7 @@ public final class RunningBroker implements ControlContext {
     waits = new ImageWaits(metadata::image, platform.timers());
     clocks = new BrokerClocks(config.brokerId(), platform.environment(), this::knownBrokers);
 
-    peers = new PeerConnections(config, base, metadata::image, clocks);
+    peers = new PeerConnections(config, base, metadata::image, clocks, memory);
     node = new RaftNode(platform.limits(NodeSettings.of(config)), nodeServices(onFatal));
     peers.deliverTo(node);
     diskWatch =
@@ -229,6 +229,7 @@ public final class RunningBroker implements ControlContext {
             restarts);
     readiness = membership.readiness();
     BrokerMeters.register(meters, node, hub, disk);
+    BrokerMeters.register(meters, memory);
 
     Metric.LEADER_CHANGES.read(meters, leaders, LeaderCache::changeCount);
   }

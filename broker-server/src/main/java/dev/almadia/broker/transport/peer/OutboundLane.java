@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.peer;
 
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.internal.v1.PeerFrame;
 import io.grpc.ClientCall;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * never sent on it. Any thread may offer frames.
  *
  * <p>Only one thread at a time may use a gRPC call. The first offering thread sends while the
- * transport is ready; other threads queue their frames and return. The queue is bounded in bytes.
+ * transport is ready; other threads queue their frames and return. The queue is bounded in bytes,
+ * alone and together with those of the other streams.
  *
  * @param <Q> type of the stream's messages
  */
@@ -24,7 +25,9 @@ final class OutboundLane<Q> {
   private final Function<PeerFrame, Q> wrap;
   private final long queueBytesMax;
   private final ConcurrentLinkedQueue<PeerFrame> queue = new ConcurrentLinkedQueue<>();
-  private final AtomicLong queuedBytes = new AtomicLong();
+  private final FairShares queues;
+  private final String name;
+  private final FairShares.Holding memory;
   private final AtomicInteger turns = new AtomicInteger();
   // Set when the hello was accepted; read by senders.
   private volatile boolean open;
@@ -32,10 +35,21 @@ final class OutboundLane<Q> {
   private volatile boolean ended;
   private boolean cancelled;
 
+  // Under this object's lock.
+  private long queuedBytes;
+
   // Set once by the thread that starts the call; the thread that has the turn sends it.
   private volatile @Nullable Q hello;
 
-  OutboundLane(ClientCall<Q, ?> call, Function<PeerFrame, Q> wrap, long queueBytesMax) {
+  OutboundLane(
+      ClientCall<Q, ?> call,
+      Function<PeerFrame, Q> wrap,
+      long queueBytesMax,
+      FairShares queues,
+      String name) {
+    this.queues = queues;
+    this.name = name;
+    this.memory = queues.open(name);
     this.call = call;
     this.wrap = wrap;
     this.queueBytesMax = queueBytesMax;
@@ -52,13 +66,7 @@ final class OutboundLane<Q> {
 
   /** Takes the frames, or none of them if the lane is not open or its queue is full. */
   boolean offer(List<PeerFrame> frames, long bytes) {
-    if (!open || ended) {
-      return false;
-    }
-    long before = queuedBytes.getAndAdd(bytes);
-    // A batch larger than the bound goes if nothing waits, else it could never go.
-    if (before > 0 && before + bytes > queueBytesMax) {
-      queuedBytes.addAndGet(-bytes);
+    if (!open || ended || !reserve(bytes)) {
       return false;
     }
     queue.addAll(frames);
@@ -66,8 +74,26 @@ final class OutboundLane<Q> {
     return true;
   }
 
-  long queuedBytes() {
-    return queuedBytes.get();
+  /**
+   * A batch always goes if nothing waits. So one that is larger than the bound is sent, and stalled
+   * peers cannot stop the others.
+   */
+  private synchronized boolean reserve(long bytes) {
+    boolean fits =
+        queuedBytes == 0 || (queuedBytes + bytes <= queueBytesMax && queues.admits(name, bytes));
+    if (fits) {
+      count(bytes);
+    }
+    return fits;
+  }
+
+  private synchronized void count(long bytes) {
+    queuedBytes += bytes;
+    memory.set(queuedBytes);
+  }
+
+  synchronized long queuedBytes() {
+    return queuedBytes;
   }
 
   /** Sends what waits as long as the transport is ready. */
@@ -88,7 +114,7 @@ final class OutboundLane<Q> {
           break;
         }
         call.sendMessage(wrap.apply(frame));
-        queuedBytes.addAndGet(-frame.getSerializedSize());
+        count(-frame.getSerializedSize());
       }
       if (ended && !cancelled) {
         cancelled = true;
@@ -100,6 +126,7 @@ final class OutboundLane<Q> {
 
   void end() {
     ended = true;
+    memory.close();
     drain();
   }
 

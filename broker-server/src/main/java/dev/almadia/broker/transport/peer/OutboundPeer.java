@@ -270,12 +270,16 @@ final class OutboundPeer {
           new OutboundLane<>(
               controlCall,
               frame -> ControlRequest.newBuilder().setFrame(frame).build(),
-              peerContext.queueBytesMax());
+              peerContext.queueBytesMax(),
+              peerContext.queues(),
+              "control to " + address);
       data =
           new OutboundLane<>(
               dataCall,
               frame -> DataRequest.newBuilder().setFrame(frame).build(),
-              peerContext.queueBytesMax());
+              peerContext.queueBytesMax(),
+              peerContext.queues(),
+              "data to " + address);
     }
 
     private <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.peer;
 
+import dev.almadia.broker.core.FairShares;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 
@@ -13,6 +14,7 @@ import java.util.function.LongSupplier;
  * @param timers the single thread that owns all link state
  * @param nanoTime monotonic clock
  * @param queueBytesMax maximum bytes queued per stream
+ * @param queues the memory of all streams' queues
  */
 public record PeerContext(
     int self,
@@ -20,4 +22,5 @@ public record PeerContext(
     PeerAddresses addresses,
     ScheduledExecutorService timers,
     LongSupplier nanoTime,
-    long queueBytesMax) {}
+    long queueBytesMax,
+    FairShares queues) {}

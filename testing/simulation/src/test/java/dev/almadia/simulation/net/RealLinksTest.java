@@ -4,6 +4,7 @@ package dev.almadia.simulation.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.transport.peer.GrpcPeerLinks;
 import dev.almadia.broker.transport.peer.HelloExtension;
@@ -60,7 +61,8 @@ class RealLinksTest {
               other -> List.of(new Endpoint("b", other)),
               new SimTimers(process, 0),
               process::nanoTime,
-              1 << 20);
+              1 << 20,
+              new FairShares(4 << 20));
       links =
           new GrpcPeerLinks(
               peers,
