@@ -850,3 +850,21 @@ tests:
               explain: INTERNAL
               runbook: docs/alerts.md#internal
       - {alertname: AlmadiaInternal, eval_time: 26m}
+
+  - name: groups fill their memory, beside a full cache
+    interval: 1m
+    input_series:
+      - {series: 'almadia_memory_used_bytes{instance="1",bound="group-memory-bytes"}', values: 79x10 81x10}
+      - {series: 'almadia_memory_limit_bytes{instance="1",bound="group-memory-bytes"}', values: 100x21}
+      - {series: 'almadia_memory_used_bytes{instance="1",bound="cache-memory-bytes"}', values: 100x21}
+      - {series: 'almadia_memory_limit_bytes{instance="1",bound="cache-memory-bytes"}', values: 100x21}
+    alert_rule_test:
+      - {alertname: AlmadiaMemoryNearlyFull, eval_time: 14m}
+      - alertname: AlmadiaMemoryNearlyFull
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "1", bound: group-memory-bytes}
+            exp_annotations:
+              summary: "1 uses over 80 % of group-memory-bytes"
+              explain: MEMORY_NEARLY_FULL
+              runbook: docs/alerts.md#memory_nearly_full

@@ -116,6 +116,16 @@ groups:
           explain: DISK_FILLING
           runbook: docs/alerts.md#disk_filling
 
+      # Caches are meant to be full, and a stalled peer has alerts of its own.
+      - alert: AlmadiaMemoryNearlyFull
+        expr: almadia_memory_used_bytes{bound!~"(cache|peer)-memory-bytes"} / almadia_memory_limit_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses over 80 % of {{ $labels.bound }}"
+          explain: MEMORY_NEARLY_FULL
+          runbook: docs/alerts.md#memory_nearly_full
+
       # A replica can be repaired between two scrapes. The counters still show that its disk has failed.
       - alert: AlmadiaReplicaDamaged
         expr: >-

@@ -30,6 +30,7 @@ def alerts(cluster: Cluster, args: argparse.Namespace) -> str:
     with contextlib.ExitStack() as stack:
         if not args.quick:
             prepare_disks(cluster)
+            cluster.flags += ["--set", "schema-memory-bytes=1MiB"]
             relays = stack.enter_context(contextlib.closing(Relays(cluster)))
         # The brokers have certificates for the sake of their metrics; the cluster stays open.
         certs(cluster, "init")
@@ -166,6 +167,7 @@ class Faults:
             self.client.produce("archive", value)
         member = self.stop_clients()
         self.spoil_certificates()
+        self.fill_registry()
         self.lose_segment()
         self.lose_objects()
         self.abandon_queue()
@@ -245,6 +247,18 @@ class Faults:
         self.cluster.helpers.append(member)
         wait_until(lambda: self.cluster.metric(1, "almadia_group_delivered_records_total"), "the member gets records", 60)
         return member
+
+    def fill_registry(self) -> None:
+        """Registers schemas until one is refused."""
+        self.cause("MEMORY_NEARLY_FULL")
+        try:
+            for number in range(100):
+                text = json.dumps({"type": "record", "name": f"Large{number}", "doc": "d" * 20_000, "fields": []})
+                self.client.call("SchemaService/RegisterSchema", subject=f"large-{number}",
+                                 schema={"type": "SCHEMA_TYPE_AVRO", "text": text})
+        except Failed as refusal:
+            demand("SCHEMA_LIMIT" in str(refusal), str(refusal))
+        self.expect("MEMORY_NEARLY_FULL")
 
     def lose_segment(self) -> None:
         """The only replica of a compacted partition loses its file."""

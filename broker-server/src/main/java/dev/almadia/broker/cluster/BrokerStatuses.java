@@ -49,6 +49,7 @@ public final class BrokerStatuses {
             .setCertificate(security.certificate())
             .setCatalog(bucket.catalogReport())
             .setOpenToNetwork(security.isOpenToNetwork())
+            .addAllBounds(MemoryPoll.reportOf(context.memory()))
             .putAllSharedSettings(sharedSettings);
     if (request.getIncludeLoad()) {
       List<Integer> unreachable =

@@ -31,6 +31,7 @@ public final class ControlServices {
     new ControllerLoop(parts, collector).start();
     new DamagedLeaders(parts).start();
     new EndPoll(parts.context(), reports).start();
+    new MemoryPoll(parts).start();
     new ClusterMeters(parts, collector).start();
     ClusterWatches watches = new ClusterWatches(parts);
     watches.start();

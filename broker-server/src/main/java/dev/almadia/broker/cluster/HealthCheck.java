@@ -8,6 +8,7 @@ import dev.almadia.broker.cluster.core.health.BackupFindings;
 import dev.almadia.broker.cluster.core.health.BrokerReading;
 import dev.almadia.broker.cluster.core.health.DamageFindings;
 import dev.almadia.broker.cluster.core.health.DiskFindings;
+import dev.almadia.broker.cluster.core.health.MemoryRules;
 import dev.almadia.broker.cluster.core.health.Obstacles;
 import dev.almadia.broker.cluster.core.health.RepairHints;
 import dev.almadia.broker.core.ClusterErrors;
@@ -92,6 +93,7 @@ final class HealthCheck {
         .addAllFindings(findings)
         .addAllNotes(notes())
         .addAllNotes(outsiders)
+        .addAllNotes(MemoryRules.apply(readings))
         .addAllNotes(AdvisoryRules.ofMissingTopics(image, readings))
         .addAllNotes(backup.notes())
         .addAllNotes(backup.storeNotes())

@@ -35,6 +35,8 @@ final class DoctorChecks {
           "DISK_SLOW", "disks",
           "DISK_LOW", "disks");
 
+  private static final Set<String> ADVISED = Set.of("TOPIC_MISSING", "MEMORY_NEARLY_FULL");
+
   private final DoctorFacts facts;
   private final List<Broker> brokers;
   private final List<DoctorReport.Check> checks = new ArrayList<>();
@@ -73,7 +75,7 @@ final class DoctorChecks {
     return Stream.concat(
             facts.health().getAdvisoriesList().stream(),
             facts.health().getNotesList().stream()
-                .filter(note -> note.getCode().equals("TOPIC_MISSING"))
+                .filter(note -> ADVISED.contains(note.getCode()))
                 .map(note -> note.toBuilder().setSeverity(Severity.SEVERITY_WARNING).build()))
         .toList();
   }
