@@ -101,6 +101,24 @@ public final class FairShares {
     return held.getOrDefault(principal, 0L);
   }
 
+  /** What the principal could add to its share now; negative if it holds too much. */
+  public synchronized long room(String principal) {
+    return (TIMES_THE_FREE * (limit - used) - heldBy(principal)) / (TIMES_THE_FREE + 1);
+  }
+
+  /**
+   * What is free beyond as much as the principal holds. Work that can wait, such as reading ahead,
+   * stops at 0, where one principal alone holds half.
+   */
+  public synchronized long spare(String principal) {
+    return limit - used - heldBy(principal);
+  }
+
+  /** Whether the principal holds twice what is free, so that its stalled clients must let go. */
+  public synchronized boolean isShort(String principal) {
+    return heldBy(principal) >= 2 * (limit - used);
+  }
+
   public long used() {
     return used;
   }
@@ -158,6 +176,19 @@ public final class FairShares {
           add(principal, total - amount);
           amount = total;
         }
+      }
+    }
+
+    /** Shrinks, or grows if the rule allows it. */
+    public boolean trySet(long total) {
+      synchronized (FairShares.this) {
+        return tryGrow(total - amount);
+      }
+    }
+
+    public long amount() {
+      synchronized (FairShares.this) {
+        return amount;
       }
     }
 

@@ -31,7 +31,12 @@ public final class Pace {
    * read together.
    */
   public synchronized void reserve() {
-    reserved = bucket.usualAmount();
+    reserve(bucket.usualAmount());
+  }
+
+  /** Charges an announced amount in advance. */
+  public synchronized void reserve(long amount) {
+    reserved = amount;
     mark = bucket.charge(reserved) - reserved;
   }
 

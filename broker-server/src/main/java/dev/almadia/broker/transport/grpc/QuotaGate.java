@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.MessageLite;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.security.quota.Pace;
 import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.v1.AccessServiceGrpc;
-import dev.almadia.v1.QueueServiceGrpc;
+import dev.almadia.v1.DeadLetter;
+import dev.almadia.v1.StoredBatch;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -20,8 +23,12 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -45,18 +52,24 @@ public final class QuotaGate implements ServerInterceptor {
   public static final Attributes.Key<Quotas.Connection> CONNECTION =
       Attributes.Key.create("almadia-quota-connection");
 
+  /** The usage of a call that has waited for its quota already. Its port closes it. */
+  public static final Attributes.Key<Quotas.Usage> ADMITTED =
+      Attributes.Key.create("almadia-quota-admitted");
+
   /** Bounds the unread requests of a client that starts calls faster than its rate. */
-  static final long WAIT_MS_MAX = 10_000;
+  public static final long WAIT_MS_MAX = 10_000;
 
   private static final Context.Key<Quotas.Usage> USAGE = Context.key("almadia-quota-usage");
   private static final Set<String> WRITES =
       names(DataMethods.PRODUCE, DataMethods.PRODUCE_STREAM, DataMethods.PRODUCE_ATOMIC);
-  private static final Set<String> READS =
-      names(
-          DataMethods.FETCH,
-          DataMethods.SUBSCRIBE,
-          DataMethods.CONSUME,
-          QueueServiceGrpc.getReceiveMethod());
+
+  private static final Set<Descriptor> RECORD_TYPES =
+      Set.of(
+          dev.almadia.v1.Record.getDescriptor(),
+          StoredBatch.getDescriptor(),
+          DeadLetter.getDescriptor());
+
+  private static final Map<String, Boolean> READS = new ConcurrentHashMap<>();
 
   private final Quotas quotas;
   private final Supplier<Caller> callers;
@@ -84,6 +97,32 @@ public final class QuotaGate implements ServerInterceptor {
     return () -> usage == null || usage.out.mayProceed(retry);
   }
 
+  /** Whether a method's requests count against the rate of writes. */
+  public static boolean isWrite(MethodDescriptor<?, ?> method) {
+    return WRITES.contains(method.getFullMethodName());
+  }
+
+  /**
+   * Whether a method's responses count against the rate of reads: they have records, which are not
+   * the request's own.
+   */
+  public static boolean isRead(MethodDescriptor<?, ?> method) {
+    return READS.computeIfAbsent(
+        method.getFullMethodName(),
+        name ->
+            method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
+                && hasRecords(schema.getMethodDescriptor().getOutputType(), new HashSet<>())
+                && !hasRecords(schema.getMethodDescriptor().getInputType(), new HashSet<>()));
+  }
+
+  private static boolean hasRecords(Descriptor type, Set<Descriptor> seen) {
+    return RECORD_TYPES.contains(type)
+        || (seen.add(type)
+            && type.getFields().stream()
+                .filter(field -> field.getJavaType() == FieldDescriptor.JavaType.MESSAGE)
+                .anyMatch(field -> hasRecords(field.getMessageType(), seen)));
+  }
+
   /** Null if quotas do not apply to the call. */
   public static Quotas.@Nullable Usage usageOf(Context call) {
     return USAGE.get(call);
@@ -92,6 +131,10 @@ public final class QuotaGate implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Quotas.Usage admitted = call.getAttributes().get(ADMITTED);
+    if (admitted != null) {
+      return start(new PacedCall<>(call, admitted, true), headers, next);
+    }
     Caller caller = callers.get();
     Quotas.Connection connection =
         isCharged(caller, call) ? call.getAttributes().get(CONNECTION) : null;
@@ -102,10 +145,16 @@ public final class QuotaGate implements ServerInterceptor {
     Context context = Context.current();
     // The context ends with the call, however it ends.
     context.addListener(ended -> usage.close(), Runnable::run);
-    PacedCall<Q, R> paced = new PacedCall<>(call, usage);
+    PacedCall<Q, R> paced = new PacedCall<>(call, usage, false);
     paced.admit(context.getDeadline());
+    return start(paced, headers, next);
+  }
+
+  private static <Q, R> ServerCall.Listener<Q> start(
+      PacedCall<Q, R> paced, Metadata headers, ServerCallHandler<Q, R> next) {
     return new SimpleForwardingServerCallListener<>(
-        Contexts.interceptCall(context.withValue(USAGE, usage), paced, headers, next)) {
+        Contexts.interceptCall(
+            Context.current().withValue(USAGE, paced.usage), paced, headers, next)) {
       @Override
       public void onMessage(Q message) {
         paced.received(message);
@@ -125,6 +174,7 @@ public final class QuotaGate implements ServerInterceptor {
     private final Quotas.Usage usage;
     private final boolean isWrite;
     private final boolean isRead;
+    private final boolean isAdmitted;
 
     /** The rates that the next request waits for. */
     private final List<Pace> paces;
@@ -132,12 +182,13 @@ public final class QuotaGate implements ServerInterceptor {
     /** Messages that the handler has requested, and the transport not yet. */
     private final AtomicInteger wanted = new AtomicInteger();
 
-    PacedCall(ServerCall<Q, R> call, Quotas.Usage usage) {
+    PacedCall(ServerCall<Q, R> call, Quotas.Usage usage, boolean isAdmitted) {
       super(call);
+      this.isAdmitted = isAdmitted;
       this.usage = usage;
       MethodDescriptor<Q, R> method = call.getMethodDescriptor();
-      isWrite = WRITES.contains(method.getFullMethodName());
-      isRead = READS.contains(method.getFullMethodName());
+      isWrite = isWrite(method);
+      isRead = isRead(method);
       boolean isFetch = isRead && method.getType().serverSendsOneMessage();
       paces =
           isWrite || isFetch
@@ -165,7 +216,7 @@ public final class QuotaGate implements ServerInterceptor {
 
     private void requestIfDue() {
       for (Pace pace : paces) {
-        if (!pace.mayProceed(this::requestIfDue)) {
+        if (!isAdmitted && !pace.mayProceed(this::requestIfDue)) {
           return;
         }
       }
@@ -176,7 +227,9 @@ public final class QuotaGate implements ServerInterceptor {
     }
 
     void received(Q message) {
-      usage.requests.charge(1);
+      if (!isAdmitted) {
+        usage.requests.charge(1);
+      }
       if (isWrite) {
         usage.in.charge(((MessageLite) message).getSerializedSize());
       }
@@ -193,7 +246,9 @@ public final class QuotaGate implements ServerInterceptor {
     /** The call's place is free before the client hears of its end. */
     @Override
     public void close(Status status, Metadata trailers) {
-      usage.close();
+      if (!isAdmitted) {
+        usage.close();
+      }
       super.close(status, trailers);
     }
   }
