@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.v1.ErrorReason;
@@ -10,9 +11,19 @@ import dev.almadia.v1.ErrorReason;
  * A checked batch for one partition.
  *
  * @param topic the topic as it was when the call arrived
+ * @param principal the writer, whose memory a new producer, id or transaction counts for
  */
 public record Append(
-    TopicImage topic, int partition, ProducedBatch batch, AppendConditions conditions) {
+    TopicImage topic,
+    int partition,
+    ProducedBatch batch,
+    AppendConditions conditions,
+    String principal) {
+  /** A batch of no known principal. */
+  public Append(TopicImage topic, int partition, ProducedBatch batch, AppendConditions conditions) {
+    this(topic, partition, batch, conditions, FairShares.NOBODY);
+  }
+
   /** The error for a batch that may or may not be in the log. */
   public BrokerError outcomeUnknown(String why, long term) {
     return BrokerError.of(

@@ -21,6 +21,9 @@ import java.util.TreeMap;
  * back to open. So a partition can act on an answer however stale it is.
  */
 public final class Outcomes {
+  /** The heap that one outcome takes. */
+  public static final int OUTCOME_BYTES = 104;
+
   private static final long ABORTED = 0;
 
   /** The fingerprint of each commit, or {@link #ABORTED}; the earliest deadline comes first. */
@@ -67,10 +70,15 @@ public final class Outcomes {
 
   /** Moves the log's time, and forgets old outcomes. */
   public void advance(long timeMs) {
+    advance(timeMs, FrozenLimits.OUTCOMES_KEPT);
+  }
+
+  /** While there are more outcomes than {@code keptMax}, they go from their deadlines on. */
+  public void advance(long timeMs, int keptMax) {
     closedUntilMs = Math.max(closedUntilMs, timeMs);
     while (!outcomes.isEmpty()) {
       long deadlineMs = outcomes.firstKey().deadlineMs();
-      long keptMs = outcomes.size() > FrozenLimits.OUTCOMES_KEPT ? 0 : FrozenLimits.OUTCOME_KEPT_MS;
+      long keptMs = outcomes.size() > keptMax ? 0 : FrozenLimits.OUTCOME_KEPT_MS;
       if (deadlineMs + keptMs > closedUntilMs) {
         return;
       }
@@ -170,5 +178,14 @@ public final class Outcomes {
     return outcomes.isEmpty()
         ? Long.MAX_VALUE
         : outcomes.lastKey().deadlineMs() + FrozenLimits.OUTCOME_KEPT_MS;
+  }
+
+  /** Whether it holds an outcome whose deadline is at or before this time. */
+  public boolean hasDeadlineUpTo(long timeMs) {
+    return !outcomes.isEmpty() && outcomes.firstKey().deadlineMs() <= timeMs;
+  }
+
+  public long heapBytes() {
+    return (long) OUTCOME_BYTES * outcomes.size();
   }
 }
