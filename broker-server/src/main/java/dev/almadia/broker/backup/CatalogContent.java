@@ -6,6 +6,8 @@ import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.Topics;
@@ -70,6 +72,7 @@ final class CatalogContent {
         catalog
             .addTopicsBuilder()
             .setTopic(Topics.toProto(topic))
+            .setCreatedBy(Features.isUsed(Feature.OWNERS, image) ? topic.createdBy() : "")
             .addAllGroupIds(topic.partitions().stream().map(PartitionImage::raftGroupId).toList());
       }
     }

@@ -10,9 +10,11 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.TopicQuotas;
 import dev.almadia.broker.metadata.core.access.Acls;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
@@ -26,6 +28,7 @@ import dev.almadia.broker.partition.tier.Pins;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.schema.SchemaLog;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -46,6 +49,7 @@ import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
+import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.RestoreClusterRequest;
 import dev.almadia.v1.RestoreClusterResponse;
 import dev.almadia.v1.RestoreSource;
@@ -132,6 +136,7 @@ public final class ClusterRestore {
     /** The topics that are restored. */
     private final List<CatalogTopic> topics = new ArrayList<>();
 
+    private final Map<String, String> creators = new HashMap<>();
     private final List<String> problems = new ArrayList<>();
     private final List<TopicRestores.Plan> plans = new ArrayList<>();
 
@@ -189,6 +194,7 @@ public final class ClusterRestore {
     /** Nothing is changed if a topic with records would meet another of its name. */
     private CompletableFuture<?> plan(CatalogTopic saved) {
       TopicImage present = context.image().topic(saved.getTopic().getTopic());
+      creators.put(saved.getTopic().getTopic(), saved.getCreatedBy());
       CreateTopicRequest.Builder create = CreateTopicRequest.newBuilder();
       if (TopicTiering.wasEverOn(saved.getTopic().getConfig())) {
         if (present != null && !isFrom(present.config().getRestoredFrom(), saved)) {
@@ -237,11 +243,13 @@ public final class ClusterRestore {
     private CompletableFuture<Ok> carryOut() {
       return restores
           .checkStore()
+          .thenRun(() -> CallRights.check(call).require())
           .thenCompose(ok -> registry.carryOut())
           .thenCompose(ok -> restoreAccess())
           .thenCompose(ok -> Async.inTurn(context, plans, this::create))
           .thenCompose(ok -> Async.inTurn(context, topics, this::awaitEnds))
           .thenCompose(ok -> Async.inTurn(context, catalog.getGroupsList(), this::restoreOffsets))
+          .thenRun(() -> CallRights.check(call).require())
           .thenCompose(ok -> QueueBackups.restore(context, catalog, ends));
     }
 
@@ -258,6 +266,9 @@ public final class ClusterRestore {
       // A broker of 0.3.0 would take a deny for an allow.
       if (!rules.getPutAclsList().stream().allMatch(Acls::isOld)) {
         Features.check(Feature.FULL_ACLS, image).require();
+      }
+      if (rules.getPutQuotasList().stream().anyMatch(PrincipalQuota::getInheritsDefault)) {
+        Features.check(Feature.QUOTA_DEFAULTS, image).require();
       }
       return hasBegun || rules.equals(ChangeAccess.getDefaultInstance())
           ? CompletableFuture.completedFuture(Ok.OK)
@@ -279,13 +290,35 @@ public final class ClusterRestore {
               .thenCompose(
                   ok ->
                       propose(
-                          plan.finish(
-                              TopicCommands.create(
-                                      context.image(), plan.request(), limits, context.wallMillis())
-                                  .value())));
+                          withCreator(
+                              plan.finish(
+                                  TopicCommands.create(
+                                          context.image(),
+                                          plan.request(),
+                                          limits,
+                                          context.wallMillis())
+                                      .value()),
+                              plan.report())));
+    }
+
+    /** A quota that was lowered since the creation must not stop the restore. */
+    private MetadataCommand withCreator(MetadataCommand create, RestoredTopic topic) {
+      String creator = creators.getOrDefault(topic.getTopic(), "");
+      if (TopicQuotas.check(context.image(), creator, 1, topic.getPartitions()).isRefused()) {
+        problems.add(
+            "topic '"
+                + topic.getTopic()
+                + "' is restored, but counts for no quota because it would exceed that of "
+                + SafeText.of(creator));
+        return create;
+      }
+      MetadataCommand.Builder charged = create.toBuilder();
+      charged.getCreateTopicBuilder().setCreatedBy(creator);
+      return charged.build();
     }
 
     private CompletableFuture<Ok> propose(MetadataCommand command) {
+      CallRights.check(call).require();
       return context.proposeMetadata(command).thenApply(result -> result.outcome().value());
     }
 
@@ -324,6 +357,7 @@ public final class ClusterRestore {
           .read(saved.getGroup(), null)
           .thenCompose(
               read -> {
+                CallRights.check(call).require();
                 Set<GroupSource> committed =
                     read.getGroupsList().stream()
                         .flatMap(group -> group.getPartitionsList().stream())

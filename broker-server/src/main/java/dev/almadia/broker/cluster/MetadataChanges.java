@@ -13,6 +13,7 @@ import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -99,6 +100,7 @@ public final class MetadataChanges {
     private final MetadataChange<Q, R> change;
     private final Hop hop;
     private final Caller caller;
+    private final Context call;
     private final @Nullable Deadline deadline;
     private int remakes;
 
@@ -106,6 +108,7 @@ public final class MetadataChanges {
       this.change = change;
       this.hop = call.hop();
       this.caller = call.caller();
+      this.call = call.context();
       this.deadline = call.deadline();
     }
 
@@ -144,6 +147,7 @@ public final class MetadataChanges {
     }
 
     private CompletableFuture<R> propose(MetadataCommand command) {
+      CallRights.check(call).require();
       return context
           .proposeMetadata(command)
           .thenApply(

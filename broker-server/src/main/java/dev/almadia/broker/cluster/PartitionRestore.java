@@ -15,6 +15,7 @@ import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.ReplacedPartitions;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.partition.tier.SavedPartition;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.codec.text.TopicWarnings;
@@ -84,7 +85,7 @@ final class PartitionRestore {
             () ->
                 context
                     .metadataBarrier(call.deadline())
-                    .thenCompose(ok -> new Run(request, call.requestedBy()).run()));
+                    .thenCompose(ok -> new Run(request, call).run()));
   }
 
   /** The offset at which a restore of the partition would end. Any broker may ask. */
@@ -117,18 +118,20 @@ final class PartitionRestore {
   /** One restore. Its steps run one at a time. */
   private final class Run {
     private final RestorePartitionRequest request;
+    private final CallContext call;
     private final MetadataImage image = context.image();
     private final PartitionOfTopic lost;
     private final long raftGroupId;
     private final RestorePartition.Builder command = RestorePartition.newBuilder();
     private final RestorePartitionResponse.Builder response = RestorePartitionResponse.newBuilder();
 
-    Run(RestorePartitionRequest request, String requestedBy) {
+    Run(RestorePartitionRequest request, CallContext call) {
+      this.call = call;
       this.request = request;
       this.lost =
           PartitionRestoreRules.find(image, request.getTopic(), request.getPartition()).value();
       this.raftGroupId = lost.partition().raftGroupId();
-      command.setGroupId(raftGroupId).setRequestedBy(requestedBy);
+      command.setGroupId(raftGroupId).setRequestedBy(call.requestedBy());
     }
 
     CompletableFuture<RestorePartitionResponse> run() {
@@ -225,6 +228,7 @@ final class PartitionRestore {
     }
 
     private CompletableFuture<RestorePartitionResponse> propose() {
+      CallRights.check(call.context()).require();
       return context
           .proposeMetadata(
               MetadataCommand.newBuilder()

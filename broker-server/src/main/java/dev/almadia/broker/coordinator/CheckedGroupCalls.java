@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.NearNames;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.security.Visibility;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupCommand;
@@ -19,11 +20,13 @@ import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.LagSummary;
+import io.grpc.Context;
 import io.grpc.Deadline;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -36,14 +39,25 @@ import org.jspecify.annotations.Nullable;
 final class CheckedGroupCalls {
   private final GroupCalls calls;
   private final Visibility visible;
+  private final Context call = Context.current();
+  private Set<String> named = Set.of();
 
+  /** Call it on the thread of the call's handler. */
   CheckedGroupCalls(GroupCalls calls, Visibility visible) {
     this.calls = calls;
     this.visible = visible;
   }
 
+  /**
+   * Shows the topics that the gate has allowed for this request, as Kafka does, even if Describe is
+   * denied. Call it first.
+   */
+  void show(List<String> topics) {
+    named = Set.copyOf(topics);
+  }
+
   boolean seesTopic(String topic) {
-    return visible.seesTopic(topic);
+    return named.contains(topic) || visible.seesTopic(topic);
   }
 
   ReadGroupsResponse withVisibleTopics(ReadGroupsResponse read) {
@@ -121,8 +135,7 @@ final class CheckedGroupCalls {
 
   /** Changes a group; fails with what the coordinator refused it for. */
   CompletableFuture<GroupResult> change(GroupCommand command, @Nullable Deadline deadline) {
-    return calls
-        .change(command, deadline)
+    return CallRights.within(call, () -> calls.change(command, deadline))
         .thenCompose(
             result -> {
               if (!result.hasFailure()) {

@@ -26,6 +26,7 @@ record OffsetDeletes(BrokerContext broker, CheckedGroupCalls groups) {
   CompletableFuture<DeleteOffsetsResponse> delete(DeleteOffsetsRequest request, CallContext call) {
     CheckedGroupCalls.checkName("group", request.getGroup());
     Features.check(Feature.KAFKA, broker.image()).require();
+    groups.show(List.of(request.getTopic()));
     return new TopicLookup(broker)
         .find(request.getTopic(), call)
         .thenCompose(

@@ -16,6 +16,7 @@ import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.read.Positions;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.FoundPlace;
 import dev.almadia.internal.v1.GroupCommand;
@@ -26,7 +27,9 @@ import dev.almadia.internal.v1.OffsetResult;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.ResetGroupOffsets;
+import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.OffsetChange;
+import dev.almadia.v1.Permission;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ResetOffsetsRequest;
 import dev.almadia.v1.ResetOffsetsResponse;
@@ -55,7 +58,9 @@ final class OffsetResets {
   private final BrokerContext broker;
   private final CheckedGroupCalls groups;
   private final PositionLookup lookup;
+  private final CallContext client = CallContext.current();
 
+  /** Call it on the thread of the call's handler. */
   OffsetResets(BrokerContext broker, CheckedGroupCalls groups, PositionLookup lookup) {
     this.broker = broker;
     this.groups = groups;
@@ -68,6 +73,7 @@ final class OffsetResets {
   /** Resets the offsets, or only reports the changes in a dry run. */
   CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, Context call) {
     check(request);
+    groups.show(request.getTopicsList());
     OffsetChanges.checkRequestId(request, broker.image()).require();
     boolean isNew = request.getTopicsCount() > 0 || request.hasFromGroup();
     CompletableFuture<GroupRecord> group =
@@ -300,6 +306,7 @@ final class OffsetResets {
         .find(wanted, call, BUDGET_MS)
         .thenCompose(
             found -> {
+              checkTopics(Set.copyOf(request.getTopicsList()), moves);
               ResetOffsetsResponse.Builder planned = ResetOffsetsResponse.newBuilder();
               for (int i = 0; i < moves.size(); i++) {
                 planned.addChanges(change(request, moves.get(i), found.get(i)));
@@ -310,6 +317,21 @@ final class OffsetResets {
                       .change(command(request, moves, planned), call.getDeadline())
                       .thenApply(result -> done(planned, result));
             });
+  }
+
+  /** The gate knows only the topics that the request names in full. */
+  private void checkTopics(Set<String> named, List<Move> moves) {
+    var origin = client.origin(GroupServiceGrpc.getResetOffsetsMethod());
+    moves.stream()
+        .map(move -> move.partition().topic().name())
+        .distinct()
+        .filter(topic -> !named.contains(topic))
+        .forEach(
+            topic ->
+                broker
+                    .access()
+                    .check(client.caller(), Permission.PERMISSION_TOPIC_DESCRIBE, topic, origin)
+                    .require());
   }
 
   private static OffsetChange change(ResetOffsetsRequest request, Move move, FoundPlace resolved) {

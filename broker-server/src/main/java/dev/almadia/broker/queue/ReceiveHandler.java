@@ -15,6 +15,7 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.internal.v1.CallLaneRequest;
@@ -193,6 +194,15 @@ final class ReceiveHandler {
           .whenComplete((done, thrown) -> call.context().removeListener(giveUp));
     }
 
+    /** Ends the call if it has lost its right. */
+    private boolean maybeRefuse() {
+      Decision<Ok> rights = CallRights.check(call.context());
+      if (rights.isRefused()) {
+        fail(rights.error());
+      }
+      return rights.isRefused();
+    }
+
     void next() {
       if (call.context().isCancelled()) {
         answer.complete(ReceiveResponse.getDefaultInstance());
@@ -209,6 +219,10 @@ final class ReceiveHandler {
     private void lease(int partition) {
       if (partition == QueueDispatcher.NONE) {
         look();
+        return;
+      }
+      if (maybeRefuse()) {
+        dispatcher.failed(partition);
         return;
       }
       CallLaneRequest request =
@@ -249,9 +263,9 @@ final class ReceiveHandler {
         answer.complete(leased);
       } else if (leased.getRecordsCount() + leased.getLossesCount() == 0) {
         next();
-      } else if (call.context().isCancelled()) {
+      } else if (maybeRefuse() || call.context().isCancelled()) {
         settling.giveBack(dispatcher.queue(), leased);
-        next();
+        answer.complete(ReceiveResponse.getDefaultInstance());
       } else {
         answer.complete(leased);
       }

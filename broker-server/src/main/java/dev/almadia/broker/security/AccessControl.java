@@ -379,6 +379,14 @@ public final class AccessControl {
     audit.change(auditedCall(caller, origin), resource, result);
   }
 
+  /**
+   * Audits a refusal that applies in every mode. The report leaves it out, because enforcing
+   * changes nothing for it.
+   */
+  public void auditRefusal(BrokerError error, Caller caller, Origin origin) {
+    audit.refusalInEveryMode(auditedCall(caller, origin), error);
+  }
+
   private static AuditLog.Call auditedCall(Caller caller, Origin origin) {
     return AuditLog.Call.of(caller, origin.address(), origin.method());
   }

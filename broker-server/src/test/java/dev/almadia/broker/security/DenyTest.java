@@ -123,6 +123,33 @@ class DenyTest {
   }
 
   @Test
+  void offsetsNeedReadOnTheirTopicAsInKafka() {
+    String group = "group: '" + name + "' ";
+    String reset = group + "position {latest {}} ";
+    admin("CommitOffsets", group + "offsets {source {" + topic + "}}");
+    admin("ChangeAcls", acl("TOPIC", "READ", "host: '*'") + acl("GROUP", "READ", "host: '*'"));
+    assertThat(call("ResetOffsets", reset)).containsOnly("OK");
+
+    makeAdmin();
+    deny("TOPIC", "READ");
+
+    for (String topics : List.of("", "topics: '*'", "topics: '" + name + "'")) {
+      assertThat(call("ResetOffsets", reset + topics)).containsOnly("ACCESS_DENIED");
+    }
+    assertThat(call("DeleteOffsets", group + topic)).containsOnly("ACCESS_DENIED");
+    assertThat(call("ListProducers", topic)).containsOnly("ACCESS_DENIED");
+  }
+
+  @Test
+  void aDenyOfDeleteKeepsTheQueuesOfAGroup() {
+    makeAdmin();
+    deny("GROUP", "DELETE");
+
+    assertThat(call("UpdateQueueGroup", "group: '" + name + "' remove_topics: 'any'"))
+        .containsOnly("ACCESS_DENIED");
+  }
+
+  @Test
   void alterAddsPartitionsAndChangesNoSetting() {
     admin("ChangeAcls", acl("TOPIC", "ALTER", "host: '*'"));
 

@@ -179,24 +179,25 @@ public final class QuotasCommand {
             "TOPICS",
             "PARTITIONS");
     for (PrincipalQuota quota : quotas) {
+      String unset = quota.getInheritsDefault() ? "default" : "-";
       table.row(
           cell(quota.getPrincipal()),
-          size(quota.getInBytesPerSecond()),
-          size(quota.getOutBytesPerSecond()),
-          count(quota.getRequestsPerSecond()),
-          count(quota.getMaxConnections()),
-          count(quota.getMaxCalls()),
-          count(quota.getMaxTopics()),
-          count(quota.getMaxPartitions()));
+          size(quota.getInBytesPerSecond(), unset),
+          size(quota.getOutBytesPerSecond(), unset),
+          count(quota.getRequestsPerSecond(), unset),
+          count(quota.getMaxConnections(), unset),
+          count(quota.getMaxCalls(), unset),
+          count(quota.getMaxTopics(), unset),
+          count(quota.getMaxPartitions(), unset));
     }
     return table;
   }
 
-  private static String size(long limit) {
-    return limit == 0 ? "-" : Units.exactSize(limit);
+  private static String size(long limit, String unset) {
+    return limit == 0 ? unset : Units.exactSize(limit);
   }
 
-  private static String count(long limit) {
-    return limit == 0 ? "-" : Units.count(limit);
+  private static String count(long limit, String unset) {
+    return limit == 0 ? unset : Units.count(limit);
   }
 }

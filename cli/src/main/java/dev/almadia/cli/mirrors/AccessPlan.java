@@ -140,13 +140,12 @@ final class AccessPlan {
 
   private void setQuotas() {
     Map<String, PrincipalQuota> held = index(here.quotas(), PrincipalQuota::getPrincipal);
-    PrincipalQuota usual = held.getOrDefault("*", PrincipalQuota.getDefaultInstance());
     for (PrincipalQuota quota : source.quotas()) {
       // Limits that Kafka does not set stay as they are.
       PrincipalQuota wanted =
           source.isWhole()
               ? quota
-              : held.getOrDefault(quota.getPrincipal(), usual).toBuilder().mergeFrom(quota).build();
+              : held.getOrDefault(quota.getPrincipal(), quota).toBuilder().mergeFrom(quota).build();
       if (!wanted.equals(held.get(quota.getPrincipal()))) {
         set(textOf(wanted), access -> access.setQuota(wanted).getUnconfirmedBrokerIdsList());
       }

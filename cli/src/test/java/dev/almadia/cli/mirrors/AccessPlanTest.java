@@ -125,7 +125,7 @@ class AccessPlanTest {
 
   @Test
   void aQuotaOfKafkaKeepsTheOtherLimits() {
-    here.quotas().add(PrincipalQuota.newBuilder().setPrincipal("*").setMaxCalls(5).build());
+    here.quotas().add(PrincipalQuota.newBuilder().setPrincipal("key:ann").setMaxCalls(5).build());
     source
         .quotas()
         .add(PrincipalQuota.newBuilder().setPrincipal("key:ann").setInBytesPerSecond(9).build());

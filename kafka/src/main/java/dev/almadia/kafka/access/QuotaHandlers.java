@@ -9,6 +9,7 @@ import com.google.common.math.DoubleMath;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.access.Acls;
 import dev.almadia.broker.metadata.core.access.Principals;
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.kafka.admin.AdminRequests;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.RequestContext;
@@ -19,7 +20,6 @@ import dev.almadia.v1.SetQuotaRequest;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
@@ -124,7 +124,7 @@ record QuotaHandlers(ClusterView cluster) {
         .thenApply(new AlterClientQuotasResponseData()::setEntries);
   }
 
-  /** The principal's other limits stay. */
+  /** The principal's other limits stay. A new quota inherits them from the default user. */
   private CompletableFuture<?> alter(
       RequestContext context, AlterClientQuotasRequestData.EntryData entry, boolean validateOnly) {
     if (entry.entity().size() != 1 || !entry.entity().get(0).entityType().equals(USER)) {
@@ -137,9 +137,13 @@ record QuotaHandlers(ClusterView cluster) {
       throw Errors.INVALID_REQUEST.exception(valid.error().message());
     }
     PrincipalQuota none = PrincipalQuota.newBuilder().setPrincipal(principal).build();
+    PrincipalQuota own = cluster.image().access().ownQuotaOf(principal);
     PrincipalQuota.Builder quota =
-        Objects.requireNonNullElse(cluster.image().access().ownQuotaOf(principal), none)
-            .toBuilder();
+        own != null
+            ? own.toBuilder()
+            : none.toBuilder()
+                .setInheritsDefault(
+                    !principal.equals(Principals.DEFAULT) && cluster.uses(Feature.QUOTA_DEFAULTS));
     for (var change : entry.ops()) {
       boolean isKnown = Set.of(IN, OUT).contains(change.key());
       if (!isKnown && change.remove()) {
@@ -156,10 +160,14 @@ record QuotaHandlers(ClusterView cluster) {
       }
       KafkaForms.setRate(quota, change.key(), change.remove() ? 0 : (long) change.value());
     }
+    boolean isEmpty = quota.clone().clearInheritsDefault().build().equals(none);
+    if (own == null && !isEmpty) {
+      Principals.checkNoSubject("user", principal).require();
+    }
     if (validateOnly) {
       return CompletableFuture.completedFuture(quota);
     }
-    return quota.build().equals(none)
+    return isEmpty
         ? context.invoke(
             AccessServiceGrpc.getDeleteQuotaMethod(),
             DeleteQuotaRequest.newBuilder().setPrincipal(principal).build())

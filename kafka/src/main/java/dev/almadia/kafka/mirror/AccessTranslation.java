@@ -120,7 +120,10 @@ final class AccessTranslation {
     for (var value : entry.values()) {
       if (Set.of(KafkaForms.IN, KafkaForms.OUT).contains(value.key())) {
         KafkaForms.setRate(
-            quotas.computeIfAbsent(principal, one -> PrincipalQuota.newBuilder().setPrincipal(one)),
+            quotas.computeIfAbsent(
+                principal,
+                one ->
+                    PrincipalQuota.newBuilder().setPrincipal(one).setInheritsDefault(user != null)),
             value.key(),
             Math.max(1, (long) value.value()));
       } else {
@@ -132,15 +135,13 @@ final class AccessTranslation {
   }
 
   SourceAccess result() {
-    // Kafka takes each missing rate from the default user. Here, a quota replaces the whole
-    // default.
-    PrincipalQuota usual =
-        quotas.getOrDefault(Principals.DEFAULT, PrincipalQuota.newBuilder()).build();
-    List<PrincipalQuota> filled =
-        quotas.values().stream()
-            .map(own -> usual.toBuilder().mergeFrom(own.build()).build())
-            .toList();
     return new SourceAccess(
-        false, acls, List.of(), filled, users, List.copyOf(leftOut), List.of(UNSEEN));
+        false,
+        acls,
+        List.of(),
+        quotas.values().stream().map(PrincipalQuota.Builder::build).toList(),
+        users,
+        List.copyOf(leftOut),
+        List.of(UNSEEN));
   }
 }

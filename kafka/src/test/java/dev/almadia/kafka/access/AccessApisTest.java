@@ -289,7 +289,7 @@ class AccessApisTest {
   void aUsersByteRateIsItsQuota() throws Exception {
     setQuota(admin, "user", "producer_byte_rate", 2e6).get();
     assertThat(access.listQuotas(ListQuotasRequest.getDefaultInstance()).toString())
-        .contains("key:cat", "2000000");
+        .contains("key:cat", "2000000", "inherits_default: true");
     assertThat(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get())
         .containsEntry(
             new ClientQuotaEntity(Map.of("user", "cat")), Map.of("producer_byte_rate", 2e6));

@@ -94,8 +94,10 @@ class AccessTranslationTest {
                     + " "
                     + one.getInBytesPerSecond()
                     + " "
-                    + one.getOutBytesPerSecond())
-        .containsExactly("* 100 200", "key:ann 1 200");
+                    + one.getOutBytesPerSecond()
+                    + " "
+                    + one.getInheritsDefault())
+        .containsExactly("* 100 200 false", "key:ann 1 0 true");
   }
 
   @Test

@@ -299,6 +299,9 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
 
   @Override
   public void setQuota(SetQuotaRequest request, StreamObserver<SetQuotaResponse> out) {
+    if (request.getQuota().getInheritsDefault()) {
+      Features.check(Feature.QUOTA_DEFAULTS, context.image()).require();
+    }
     String principal = Principals.normalize(request.getQuota().getPrincipal());
     proposer.serve(
         AccessServiceGrpc.getSetQuotaMethod(),

@@ -2,7 +2,6 @@
 package dev.almadia.broker.coordinator.transaction;
 
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -25,7 +24,6 @@ import dev.almadia.v1.Permission;
 import dev.almadia.v1.TransactionInfo;
 import dev.almadia.v1.TransactionServiceGrpc;
 import dev.almadia.v1.TransactionState;
-import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -38,7 +36,10 @@ record TransactionAccess(
     TransactionQueries queries,
     TransactionHandler handler) {
   CompletableFuture<GetTransactionResponse> get(GetTransactionRequest request, CallContext call) {
-    requireSeesLog(request.getTransactionId(), call);
+    requireSeesLog(
+        request.getTransactionId(),
+        call.caller(),
+        call.origin(TransactionServiceGrpc.getGetTransactionMethod()));
     return queries
         .get(request, call)
         .thenApply(
@@ -65,16 +66,21 @@ record TransactionAccess(
   }
 
   /** A question about an id whose deadline has passed appends to its deciding log. */
-  private void requireSeesLog(String id, CallContext call) {
+  private void requireSeesLog(String id, Caller caller, AccessControl.Origin origin) {
     Decision<TransactionId> parsed = TransactionId.parse("transaction_id", id);
     if (parsed.isRefused() || MetadataImage.isCoordinator(parsed.value().log())) {
       return;
     }
     MetadataImage.PartitionOfTopic log = broker.image().partitionOf(parsed.value().log());
-    if (log != null && !access.visibleTo(call.caller()).seesTopic(log.topic().name())) {
-      throw new BrokerException(
-          AccessRefusals.denied(
-              call.caller(), Permission.PERMISSION_TOPIC_DESCRIBE, "transactions/" + id));
+    if (log != null) {
+      access
+          .check(
+              caller,
+              Permission.PERMISSION_TOPIC_DESCRIBE,
+              log.topic().name(),
+              "transactions/" + id,
+              origin)
+          .require();
     }
   }
 
@@ -118,7 +124,7 @@ record TransactionAccess(
       return handler.abort(request, call);
     }
     String id = request.getTransactionId();
-    requireSeesLog(id, call);
+    requireSeesLog(id, caller, originOf(call));
     return queries
         .get(GetTransactionRequest.newBuilder().setTransactionId(id).build(), call)
         .thenCompose(
@@ -134,9 +140,7 @@ record TransactionAccess(
   }
 
   private static AccessControl.Origin originOf(CallContext call) {
-    return new AccessControl.Origin(
-        call.connection() instanceof SocketAddress address ? address : null,
-        TransactionServiceGrpc.getAbortTransactionMethod().getFullMethodName());
+    return call.origin(TransactionServiceGrpc.getAbortTransactionMethod());
   }
 
   /** The coordinator is asked first, and its answer stands. */

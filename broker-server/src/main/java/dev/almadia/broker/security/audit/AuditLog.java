@@ -125,6 +125,15 @@ public final class AuditLog {
    * @param isEnforced false if the call is served anyway, in observe mode
    */
   public void refusal(Call call, BrokerError error, boolean isEnforced) {
+    addToReport(log(call, error, isEnforced));
+  }
+
+  /** Records a refusal that does not belong in the report. */
+  public void refusalInEveryMode(Call call, BrokerError error) {
+    RefusedCalls unused = log(call, error, true);
+  }
+
+  private RefusedCalls log(Call call, BrokerError error, boolean isEnforced) {
     Map<String, String> details = error.metadata();
     // Expired credentials make no caller, but their error names the principal.
     RefusedCalls calls =
@@ -140,10 +149,10 @@ public final class AuditLog {
     Kind kind =
         new Kind(calls, details.getOrDefault("cause", ""), isEnforced ? "refused" : "would_refuse");
     Metric.AUDIT_REFUSALS.counter(runtime.meters(), calls.getReason(), kind.verdict()).increment();
-    addToReport(calls);
     if (addToWindow(kind)) {
       write(kind, 1);
     }
+    return calls;
   }
 
   /**

@@ -9,10 +9,13 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.security.tls.CertificateNames;
+import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.ForwardedCallers;
+import dev.almadia.v1.Permission;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -26,6 +29,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
@@ -78,11 +84,13 @@ public final class AccessGate {
   private final AccessControl access;
   private final Loop ticker;
   private final Queue<GuardedStream<?, ?>> streams = new ConcurrentLinkedQueue<>();
+  private final Set<RevocableCall<?, ?>> running =
+      Collections.synchronizedSet(new LinkedHashSet<>());
 
   // The end of the grace period of plain streams on other brokers. The timer writes it.
   private volatile Deadline graceUntil;
 
-  /** Starts the periodic check of open streams. */
+  /** Starts the periodic check of open streams and running calls. */
   public AccessGate(BrokerContext broker) {
     this.broker = broker;
     this.access = broker.access();
@@ -100,6 +108,7 @@ public final class AccessGate {
       graceUntil = broker.deadlineAfter(GuardedStream.GRACE_MS);
     }
     streams.removeIf(GuardedStream::tick);
+    List.copyOf(running).forEach(call -> Answers.quietly(call::tick));
   }
 
   /**
@@ -194,10 +203,14 @@ public final class AccessGate {
     Context identified =
         caller.kind() == Caller.Kind.ANONYMOUS ? context.context() : context.contextWith(caller);
     if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
-      GuardedUnaryCall<Q, R> unary = new GuardedUnaryCall<>(call, permit);
-      return unary.guard(Contexts.interceptCall(identified, unary, headers, next));
+      return new GuardedUnaryCall<>(call, permit, running).start(identified, headers, next);
     }
     GuardedStream<Q, R> stream = new GuardedStream<>(call, permit);
+    // A refused reader gets nothing more, and a failed read would keep a member from leaving in
+    // order.
+    if (!permit.rule().needs(Permission.PERMISSION_TOPIC_READ)) {
+      identified = identified.withValue(CallRights.KEY, stream::checkRights);
+    }
     ServerCall.Listener<Q> listener =
         stream.guard(Contexts.interceptCall(identified, stream, headers, next));
     streams.add(stream);
@@ -214,25 +227,30 @@ public final class AccessGate {
         rule != null && isEncrypted(call) && !verifyBroker(call).isRefused()
             ? ForwardedCallers.decode(headers)
             : null;
-    ServerCall.Listener<Q> handler =
-        mark == null
+    Caller caller = mark == null ? Caller.ANONYMOUS : mark.caller();
+    Context context = mark == null ? Context.current() : CallContext.current().contextWith(caller);
+    RevocableCall<Q, R> revocable = rule == null ? null : new RevocableCall<>(call, broker, rule);
+    return new SimpleForwardingServerCallListener<>(
+        revocable == null
             ? next.startCall(call, headers)
-            : Contexts.interceptCall(
-                CallContext.current().contextWith(mark.caller()), call, headers, next);
-    return new SimpleForwardingServerCallListener<>(handler) {
+            : revocable.start(context, headers, next)) {
       // The mark is checked with the message, whose checksum covers it.
       @Override
       public void onMessage(Q message) {
         if (access.isEnforced()) {
           checkBroker(call);
-          if (rule != null && (mark == null || !isVouchedFor(mark, call))) {
-            Caller caller = mark == null ? Caller.ANONYMOUS : mark.caller();
-            new Permit(broker, rule, originOf(call), Decision.accept(caller), true)
-                .check((Message) message)
-                .require();
-          }
+        }
+        if (revocable != null) {
+          revocable.admit(caller, () -> check((Message) message)).require();
         }
         super.onMessage(message);
+      }
+
+      private Decision<Ok> check(Message request) {
+        return rule == null || !access.isEnforced() || (mark != null && isVouchedFor(mark, call))
+            ? Decision.ok()
+            : new Permit(broker, rule, originOf(call), Decision.accept(caller), true)
+                .check(request);
       }
     };
   }

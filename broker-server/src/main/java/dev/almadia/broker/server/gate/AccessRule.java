@@ -142,6 +142,12 @@ record AccessRule(Descriptors.MethodDescriptor method, List<Clause> clauses) {
         == DescriptorProtos.MethodOptions.IdempotencyLevel.NO_SIDE_EFFECTS;
   }
 
+  /** Whether the client chooses how long the call waits. */
+  boolean isLongPoll() {
+    return method.getInputType().getFields().stream()
+        .anyMatch(field -> field.getName().contains("wait"));
+  }
+
   /** Whether the RPC manages something, as opposed to using it. Such calls are audited. */
   boolean isManagement() {
     return !isReadOnly()

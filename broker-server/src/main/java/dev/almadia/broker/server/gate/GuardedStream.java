@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * the next message passes in either direction.
  *
  * <p>A refused stream sends no more records. If the client streams too, the handler gets a
- * half-close first: a producer receives the acks of its accepted batches, and a member leaves its
+ * half-close first: a producer receives the acks of its appended batches, and a member leaves its
  * group.
  */
 final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
@@ -47,8 +47,8 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   /** A shorter notice is not sent, or a client without new credentials would reopen in a loop. */
   private static final long NOTICE_MS_MIN = 2_000;
 
-  /** Time for the handler of a refused stream to finish. */
-  private static final long DRAIN_MS = 10_000;
+  /** Time for the handler of a refused call to finish. */
+  static final long DRAIN_MS = 10_000;
 
   /** In observe mode, repeated checks keep an old stream in the report of the last hour. */
   private static final long RECHECK_MS = 60_000;
@@ -66,6 +66,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   // The rest is guarded by this. The handler is never called under that lock.
   private @Nullable Message opening;
+  private Decision<Ok> rights = Decision.ok();
   private long checkedRevision;
   private long recheckAtMs;
   private long noticeAtMs = Caller.NEVER;
@@ -151,9 +152,15 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
                 || (plainUntil != null && plainUntil.isExpired()));
     if (isDue) {
       markChecked();
-      refuseIf(check(opening));
+      rights = check(opening);
+      refuseIf(rights);
     }
     return refusal == null;
+  }
+
+  /** The refusal of a later message does not stop the work of those before it. */
+  synchronized Decision<Ok> checkRights() {
+    return isAllowed() ? Decision.ok() : rights;
   }
 
   private void markChecked() {

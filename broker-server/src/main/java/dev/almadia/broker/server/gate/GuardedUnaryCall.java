@@ -5,13 +5,14 @@ import com.google.protobuf.Message;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.v1.Permission;
-import dev.almadia.v1.ReceiveResponse;
+import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,19 +22,23 @@ import org.jspecify.annotations.Nullable;
 final class GuardedUnaryCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final Permit permit;
 
-  // Both are set before the handler runs.
+  private final RevocableCall<Q, R> revocable;
+
+  /** The calls that the gate checks periodically. */
+  private final Set<RevocableCall<?, ?>> running;
+
+  /** Set before the handler runs. */
   private @Nullable Message request;
-  private long checkedRevision;
 
-  /** Set by the handler's thread. */
-  private boolean isClosed;
-
-  GuardedUnaryCall(ServerCall<Q, R> call, Permit permit) {
+  GuardedUnaryCall(ServerCall<Q, R> call, Permit permit, Set<RevocableCall<?, ?>> running) {
     super(call);
     this.permit = permit;
+    this.running = running;
+    revocable = new RevocableCall<>(this, permit.broker(), permit.rule());
   }
 
-  Listener<Q> guard(Listener<Q> handler) {
+  Listener<Q> start(Context context, Metadata headers, ServerCallHandler<Q, R> next) {
+    Listener<Q> handler = revocable.start(context, headers, next);
     return new SimpleForwardingServerCallListener<>(handler) {
       private @Nullable Message received;
 
@@ -46,53 +51,34 @@ final class GuardedUnaryCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
       @Override
       public void onHalfClose() {
-        run(received, handler);
+        run(received, handler, context);
       }
     };
   }
 
-  private void run(@Nullable Message received, Listener<Q> handler) {
-    checkedRevision = permit.access().revision();
-    if (!passes(received)) {
+  private void run(@Nullable Message received, Listener<Q> handler, Context context) {
+    Decision<Ok> verdict = revocable.admit(permit.caller(), () -> permit.check(received));
+    if (verdict.isRefused()) {
+      Permit.refuse(revocable, verdict.error());
       return;
     }
     request = received;
+    if (!permit.access().isOff()) {
+      running.add(revocable);
+      // The context ends with the call, however it ends.
+      context.addListener(ended -> running.remove(revocable), Runnable::run);
+    }
     try {
       handler.onHalfClose();
     } catch (BrokerException e) {
-      close(Status.UNKNOWN.withCause(e), new Metadata());
+      revocable.close(Status.UNKNOWN.withCause(e), new Metadata());
     }
-  }
-
-  /** A long poll must not return records after a revocation. */
-  @Override
-  public void sendMessage(R response) {
-    boolean isOutdated =
-        checkedRevision != permit.access().revision()
-            && (permit.rule().isReadOnly() || response instanceof ReceiveResponse)
-            && permit.rule().needs(Permission.PERMISSION_TOPIC_READ);
-    if (!isOutdated || passes(request)) {
-      super.sendMessage(response);
-    }
-  }
-
-  private boolean passes(@Nullable Message message) {
-    Decision<Ok> verdict = permit.check(message);
-    if (verdict.isRefused() && !isClosed) {
-      isClosed = true;
-      Permit.refuse(delegate(), verdict.error());
-    }
-    return !verdict.isRefused();
   }
 
   @Override
   public void close(Status status, Metadata trailers) {
-    if (isClosed) {
-      return;
-    }
-    isClosed = true;
     if (request != null) {
-      permit.auditIfChange(request, status, trailers);
+      permit.auditIfChange(request, status, trailers, revocable);
     }
     permit.close(delegate(), status, trailers);
   }

@@ -11,8 +11,10 @@ import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.AbortTransactionRequest;
+import dev.almadia.v1.ErrorReason;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -70,11 +72,22 @@ record Permit(
   }
 
   /** Audits an allowed call if it manages something. Such requests hold no records. */
-  void auditIfChange(Message request, Status status, Metadata trailers) {
+  void auditIfChange(Message request, Status status, Metadata trailers, CallRights rights) {
     if ((access().isOff() && !rule.isAboutAccess()) || !isChange(request)) {
       return;
     }
     BrokerError error = errorOf(status, trailers);
+    // A call that lost its right midway may have changed something. One that its handler denied has
+    // not.
+    if (error != null
+        && error.reason() == ErrorReason.ERROR_REASON_ACCESS_DENIED
+        && !rights.check().isRefused()) {
+      if (rule.isAboutAccess()) {
+        // These rules apply in every mode. Other handlers have audited their refusal.
+        access().auditRefusal(error, caller(), origin);
+      }
+      return;
+    }
     access()
         .auditChange(
             caller(),

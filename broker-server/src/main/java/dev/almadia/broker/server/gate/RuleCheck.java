@@ -20,6 +20,7 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.Permission;
+import dev.almadia.v1.UpdateQueueGroupRequest;
 import dev.almadia.v1.UpdateTopicRequest;
 import java.util.List;
 import java.util.function.Function;
@@ -48,7 +49,13 @@ final class RuleCheck {
     boolean grows =
         request instanceof UpdateTopicRequest update && TopicCommands.changesPartitions(update);
     RuleCheck check = new RuleCheck(broker, caller, grows ? Actions.GROW_TOPIC : method);
-    return firstRefusal(rule.clauses(), clause -> check.verify(clause, request));
+    Decision<Ok> verdict = firstRefusal(rule.clauses(), clause -> check.verify(clause, request));
+    return !verdict.isRefused()
+            && request instanceof UpdateQueueGroupRequest queues
+            && queues.getRemoveTopicsCount() > 0
+        ? new RuleCheck(broker, caller, Actions.DELETE_QUEUES)
+            .verifyName(List.of(Permission.PERMISSION_GROUP_MANAGE), queues.getGroup())
+        : verdict;
   }
 
   private Decision<Ok> verify(AccessRule.Clause clause, Message request) {

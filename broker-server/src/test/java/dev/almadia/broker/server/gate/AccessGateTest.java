@@ -8,16 +8,20 @@ import com.google.protobuf.Message;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.security.TestAccess;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.ForwardedCallers;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.v1.Permission;
 import dev.almadia.v1.ProduceStreamResponse;
 import dev.almadia.v1.RefusedCalls;
 import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.Attributes;
+import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -261,6 +265,72 @@ class AccessGateTest {
     assertThat(stuck.handled).endsWith("half-close", "cancel");
   }
 
+  @Test
+  void aRevokedChangeStopsButMayStillTellItsOutcome() {
+    access.change(ENFORCE);
+    Wire<?, ?> applied = deleteTopic();
+    Wire<?, ?> stuck = deleteTopic();
+
+    access.change(REVOKE);
+
+    assertThat(CallRights.check(stuck.context.fork()).isRefused()).isTrue();
+    access.time.advance(1_000);
+    applied.complete();
+    access.time.advance(11_000);
+    stuck.complete();
+    assertThat(List.of(applied.end, stuck.end)).containsExactly("OK", "ACCESS_DENIED");
+  }
+
+  @Test
+  void aWaitingCallEndsWithItsCredentials() {
+    access.change(ENFORCE);
+    Wire<?, ?> waiting =
+        fetch(
+            new Caller(
+                ANN.kind(), ANN.principal(), List.of(), "", access.time.runtime.nowMs() + 500));
+
+    access.time.advance(1_000);
+
+    assertThat(waiting.end).isEqualTo("CREDENTIALS_EXPIRED");
+  }
+
+  @Test
+  void aForwardedCallLosesItsRightAndIsAuditedWithItsClientsAddress() {
+    access.change(ENFORCE);
+    Wire<?, ?> waiting =
+        forwarded(
+            BROKER,
+            ForwardedCallers.encode(ANN.at("10.0.0.7"), access.control.revision() + 1, false));
+
+    access.change(REVOKE);
+    waiting.guarded.sendMessage(null);
+
+    assertThat(waiting.sent).isEmpty();
+    assertThat(waiting.end).isEqualTo("ACCESS_DENIED");
+    assertThat(access.audited).singleElement().asString().contains("refused", "10.0.0.7");
+  }
+
+  @Test
+  void aChangeThatItsHandlerDeniesIsNotAuditedAsAllowed() {
+    access.change(ENFORCE);
+    var verdict =
+        access.control.check(
+            ANN,
+            Permission.PERMISSION_TOPIC_READ,
+            "other",
+            new AccessControl.Origin(null, "DeleteTopic"));
+
+    Permit.refuse(deleteTopic().guarded, verdict.error());
+
+    assertThat(access.audited).singleElement().asString().contains("refused");
+  }
+
+  private Wire<?, ?> deleteTopic() {
+    return new Wire<>(TopicServiceGrpc.getDeleteTopicMethod(), ANN, gate::forClients)
+        .send("topic: 't'")
+        .halfClose();
+  }
+
   private Wire<?, ?> fetch(Caller certificate) {
     return new Wire<>(DataMethods.FETCH, certificate, gate::forClients)
         .send("topic: 't'")
@@ -284,6 +354,7 @@ class AccessGateTest {
     final List<R> sent = new ArrayList<>();
     String end = "";
     ServerCall<Q, R> guarded;
+    Context context;
     private final MethodDescriptor<Q, R> method;
     private final Caller certificate;
     private Listener<Q> listener;
@@ -307,6 +378,7 @@ class AccessGateTest {
 
     private Listener<Q> handle(ServerCall<Q, R> call, Metadata received) {
       guarded = call;
+      context = Context.current();
       handled.add("start " + CallContext.current().caller().principal());
       return new Listener<>() {
         @Override

@@ -115,7 +115,13 @@ public final class AccessPlanner {
       return UNCHANGED;
     }
     int count = access.quotas().size() + (old == null ? 1 : 0);
-    return AccessRules.checkLimit("quotas", count, AccessRules.ITEMS_MAX)
+    // Kafka's tools delete a stored quota one limit at a time.
+    Decision<Ok> holder =
+        old == null
+            ? Principals.checkNoSubject("quota.principal", quota.getPrincipal())
+            : Decision.ok();
+    return holder
+        .then(ok -> AccessRules.checkLimit("quotas", count, AccessRules.ITEMS_MAX))
         .map(ok -> ChangeAccess.newBuilder().addPutQuotas(quota).build());
   }
 

@@ -355,10 +355,18 @@ public final class AccessImage {
     return keys.sorted().toList();
   }
 
-  /** The principal's own quota, else the default one; null if there is neither. */
+  /**
+   * The principal's own quota with what it inherits, else the default one; null if there is
+   * neither.
+   */
   public @Nullable PrincipalQuota quotaOf(String principal) {
     PrincipalQuota own = ownQuotaOf(principal);
-    return own == null ? quotas.get(Principals.DEFAULT) : own;
+    PrincipalQuota usual =
+        own == null || own.getInheritsDefault() ? quotas.get(Principals.DEFAULT) : null;
+    if (usual == null) {
+      return own;
+    }
+    return own == null ? usual : usual.toBuilder().mergeFrom(own).build();
   }
 
   /** The quota that was set for exactly this principal; null if there is none. */

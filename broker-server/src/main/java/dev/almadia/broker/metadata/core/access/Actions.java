@@ -45,6 +45,9 @@ public final class Actions {
   /** An UpdateTopic that adds partitions. */
   public static final String GROW_TOPIC = "UpdateTopic.partitions";
 
+  /** An UpdateQueueGroup that removes topics needs its operation too. */
+  public static final String DELETE_QUEUES = "DeleteQueueGroup";
+
   static final String CREATE_TOPICS = "kafka/CreateTopics";
 
   private static final String[] ALTER_CONFIGS_APIS = {
@@ -98,7 +101,12 @@ public final class Actions {
         Action.of(PERMISSION_TOPIC_DESCRIBE, DESCRIBE_CONFIGS),
         "kafka/DescribeConfigs",
         CREATE_TOPICS);
-    add(Action.of(PERMISSION_TOPIC_DESCRIBE, READ), "kafka/DescribeProducers");
+    add(
+        Action.of(PERMISSION_TOPIC_DESCRIBE, READ),
+        "ListProducers",
+        "ResetOffsets",
+        "DeleteOffsets",
+        "kafka/DescribeProducers");
     add(of(PERMISSION_TOPIC_WRITE).orOnCluster(IDEMPOTENT_WRITE), "kafka/InitProducerId");
 
     Action delete = Action.of(PERMISSION_TOPIC_MANAGE, DELETE);
@@ -122,14 +130,19 @@ public final class Actions {
     add(
         Action.of(PERMISSION_GROUP_MANAGE, DELETE),
         "DeleteGroup",
-        "DeleteQueueGroup",
+        DELETE_QUEUES,
         "DeleteOffsets",
         "kafka/DeleteGroups",
         "kafka/OffsetDelete",
         "kafka/DeleteShareGroupOffsets");
     add(Action.of(PERMISSION_GROUP_MANAGE, ALTER_CONFIGS), "CreateQueueGroup", "UpdateQueueGroup");
     add(Action.of(PERMISSION_GROUP_MANAGE, ALTER_CONFIGS), ALTER_CONFIGS_APIS);
-    add(Action.of(PERMISSION_GROUP_MANAGE, READ), "kafka/AlterShareGroupOffsets");
+    add(
+        Action.of(PERMISSION_GROUP_MANAGE, READ),
+        "ResetOffsets",
+        "ResetQueue",
+        "RemoveMember",
+        "kafka/AlterShareGroupOffsets");
   }
 
   private static void addClusterCalls() {

@@ -3,6 +3,7 @@ package dev.almadia.broker.metadata.core.access;
 
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,9 @@ public final class Principals {
   private static final Pattern PREFIXED = Pattern.compile("(cn|key|jwt|group):\\P{Cc}+");
   private static final Pattern URI =
       Pattern.compile("(?!(cn|key|jwt|group|system):)([a-zA-Z][a-zA-Z0-9+.-]*://|urn:)[!-~]+");
+
+  private static final Pattern WHOLE_SUBJECT =
+      Pattern.compile("(key:|" + CLIENT_PREFIX + ")[A-Za-z0-9.]+=[^,]*, ?[A-Za-z0-9.]+=.*");
 
   private Principals() {}
 
@@ -73,6 +77,19 @@ public final class Principals {
   /** Whether a certificate's URI can be a principal. {@code key:root} is a URI too, but cannot. */
   public static boolean isCertificateUri(String uri) {
     return uri.length() <= CHARS_MAX && URI.matcher(uri).matches();
+  }
+
+  /**
+   * Refuses a full name that was made from a certificate's whole subject. Only ACLs match those.
+   */
+  public static Decision<Ok> checkNoSubject(String field, String principal) {
+    return WHOLE_SUBJECT.matcher(principal).matches()
+        ? Decision.refuse(
+            Errors.invalid(
+                field,
+                principal,
+                "is a certificate's whole subject, which has no quota; name its URI or cn:NAME, which is CN=NAME in Kafka's tools"))
+        : Decision.ok();
   }
 
   /** Validates a principal in a request, and returns its full name. */

@@ -111,6 +111,8 @@ public enum Feature {
   CONFLUENT_FRAMING("confluent-framing", 4),
   /** Mirrors also copy all topic settings, schemas, queue groups and deletions of groups. */
   WHOLE_MIRRORS("whole-mirrors", 4),
+  /** A quota can take the limits that it does not set from the default quota. */
+  QUOTA_DEFAULTS("quota-defaults", 4),
   /** Groups, transactional ids, queues and schemas record the principal that they belong to. */
   OWNERS("owners", 4);
 

@@ -153,6 +153,40 @@ class AccessPlannersTest {
   }
 
   @Test
+  void onlyAQuotaThatInheritsFollowsTheDefault() {
+    var own = PrincipalQuota.newBuilder().setInBytesPerSecond(1);
+    commit(AccessPlanner.setQuota(access(), own.setPrincipal("key:whole").build()));
+    commit(
+        AccessPlanner.setQuota(
+            access(), own.setPrincipal("key:heir").setInheritsDefault(true).build()));
+
+    for (int limit : List.of(5, 9)) {
+      var usual =
+          PrincipalQuota.newBuilder()
+              .setPrincipal("*")
+              .setInBytesPerSecond(limit)
+              .setMaxTopics(limit);
+      commit(AccessPlanner.setQuota(access(), usual.build()));
+      assertThat(access().quotaOf("key:heir")).isEqualTo(own.setMaxTopics(limit).build());
+      assertThat(access().quotaOf("key:whole").getMaxTopics()).isZero();
+    }
+  }
+
+  @Test
+  void aStoredQuotaOfAWholeSubjectCanBeDeleted() {
+    String subject = "key:CN=app,O=Shop";
+    commit(
+        Decision.accept(
+            ChangeAccess.newBuilder()
+                .addPutQuotas(PrincipalQuota.newBuilder().setPrincipal(subject))
+                .build()));
+
+    commit(AccessPlanner.deleteQuota(access(), subject));
+
+    assertThat(access().quotas()).isEmpty();
+  }
+
+  @Test
   void validatesQuotas() {
     PrincipalQuota quota = PrincipalQuota.newBuilder().setPrincipal("*").setMaxCalls(1).build();
     commit(AccessPlanner.setQuota(access(), quota));
@@ -162,6 +196,8 @@ class AccessPlannersTest {
     assertThat(
             List.of(
                 quota.toBuilder().setInBytesPerSecond(-1),
+                quota.toBuilder().setPrincipal("key:CN=app,O=Shop"),
+                quota.toBuilder().setPrincipal("CN=app,O=Shop"),
                 quota.toBuilder().setPrincipal("group:ops")))
         .map(bad -> causeOf(AccessPlanner.setQuota(access(), bad.build())))
         .containsOnly("INVALID_ARGUMENT");
