@@ -129,6 +129,12 @@ final class QueueBackups {
             .clearQueues()
             .setDeadLetterTopicId(
                 hasTarget ? TopicQueries.topic(image, target).value().topicId() : 0);
+    if (!Features.isUsed(Feature.OWNERS, image)) {
+      group.clearOwner().clearDeadLetterWriter();
+    } else if (saved.getDeadLetterWriter().getListedAdmin()) {
+      // No rule restricted that writer, and this cluster's admins setting may not name it.
+      group.clearDeadLetterWriter();
+    }
     for (StoredQueue queue : saved.getQueuesList()) {
       TopicImage topic = TopicQueries.topic(image, queue.getTopic()).value();
       StoredQueue.Builder here =

@@ -86,6 +86,21 @@ public final class QueueErrors {
                 limit));
   }
 
+  /** The group's creator holds so much of a limit that the rest is kept for others. */
+  public static BrokerError beyondShare(
+      String group, String resource, long held, long limit, String remedy) {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_GROUP_LIMIT,
+        "Queue group '%s' would exceed its creator's share of the %s %s, of which it has %s; %s"
+            .formatted(SafeText.of(group), limit, resource, held, remedy),
+        "group",
+        group,
+        "resource",
+        resource,
+        "limit",
+        limit);
+  }
+
   /** The text says what state the job is in, and what helps. */
   public static BrokerError unchangeable(long offset, String why) {
     return BrokerError.of(

@@ -19,6 +19,7 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueProduceAtomicRequest;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.AtomicPart;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.ProduceAtomicResponse;
@@ -66,6 +67,7 @@ final class DeadLetters {
 
   private final BrokerContext broker;
   private final TransactionServices transactions;
+  private final QueueRights rights;
 
   /** Also set from a failure until the next turn. */
   private final AtomicBoolean isBusy = new AtomicBoolean();
@@ -75,9 +77,11 @@ final class DeadLetters {
 
   // Written when a transaction fails, read by reports.
   private volatile String lastError = "";
+  private volatile boolean wasDenied;
 
   DeadLetters(BrokerContext broker, TransactionServices transactions) {
     this.broker = broker;
+    this.rights = new QueueRights(broker);
     this.transactions = transactions;
   }
 
@@ -93,7 +97,9 @@ final class DeadLetters {
         ? ""
         : "Dead letters cannot be written to '"
             + name
-            + "'. Fix the cause, or set another dead-letter topic: "
+            + (wasDenied
+                ? "' with the rights of the principal that configured the group. Grant the right again, or let a principal that has it run 'almadia queues alter --dead-letter': "
+                : "'. Fix the cause, or set another dead-letter topic: ")
             + lastError;
   }
 
@@ -122,13 +128,16 @@ final class DeadLetters {
       return;
     }
     Async.whenDone(
-        lane.partition
-            .read(broker.readPool(), () -> lettersOf(lane, facts, target, dead))
+        Async.ifAccepted(
+                rights.checkDeadLetter(facts.queue()),
+                ok ->
+                    lane.partition.read(
+                        broker.readPool(), () -> lettersOf(lane, facts, target, dead)))
             .thenCompose(
                 letters ->
                     transactions
                         .begin(TIMEOUT_MS, CALL)
-                        .thenCompose(handle -> commit(lane, letters, handle))),
+                        .thenCompose(handle -> commit(lane, facts.queue(), letters, handle))),
         committed -> {
           failures.set(0);
           isBusy.set(false);
@@ -136,6 +145,7 @@ final class DeadLetters {
         },
         error -> {
           lastError = error.message();
+          wasDenied = error.reason() == ErrorReason.ERROR_REASON_ACCESS_DENIED;
           if (failures.incrementAndGet() == FAILURES_SHOWN) {
             LOG.warn("Queue group '{}': {}", lane.group, advice(facts.queue()));
           }
@@ -144,7 +154,7 @@ final class DeadLetters {
   }
 
   private CompletableFuture<ProduceAtomicResponse> commit(
-      QueueLane lane, List<Letter> letters, TransactionHandle handle) {
+      QueueLane lane, QueueImage queue, List<Letter> letters, TransactionHandle handle) {
     return lane.inStep(
             step -> {
               var request =
@@ -162,7 +172,12 @@ final class DeadLetters {
             })
         // The batches are checked off the shard's thread.
         .thenComposeAsync(
-            request -> transactions.produceAtomic(request.value(), CALL), broker.timers())
+            request -> {
+              // The right may have gone during the read and the step.
+              rights.checkDeadLetter(queue).require();
+              return transactions.produceAtomic(request.value(), CALL);
+            },
+            broker.timers())
         .exceptionallyCompose(
             thrown ->
                 Async.decided(transactions.abort(handle, CALL))

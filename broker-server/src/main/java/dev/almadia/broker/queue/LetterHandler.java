@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
-import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
@@ -12,7 +10,6 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.Turns;
-import dev.almadia.broker.security.AccessRefusals;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -26,6 +23,7 @@ import dev.almadia.v1.Permission;
 import dev.almadia.v1.QueueServiceGrpc;
 import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.RedriveDeadLettersResponse;
+import io.grpc.MethodDescriptor;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,11 +50,8 @@ final class LetterHandler {
 
   /** What a redrive uses. */
   record Parts(BrokerContext broker, LetterStore store, LetterRedrive.Reopener reopener) {
-    void requireRead(Caller caller, String topic) {
-      if (!broker.access().allows(caller, Permission.PERMISSION_TOPIC_READ, topic)) {
-        throw new BrokerException(
-            AccessRefusals.denied(caller, Permission.PERMISSION_TOPIC_READ, topic));
-      }
+    QueueRights rights() {
+      return new QueueRights(broker);
     }
   }
 
@@ -76,8 +71,16 @@ final class LetterHandler {
     this.parts = new Parts(broker, store, reopener);
   }
 
+  private void requireRead(String topic, CallContext call, MethodDescriptor<?, ?> method) {
+    parts
+        .rights()
+        .check(call.caller(), Permission.PERMISSION_TOPIC_READ, topic, call.origin(method))
+        .require();
+  }
+
   /** The group's dead-letter topic, which the caller may read; empty if it has none. */
-  private CompletableFuture<String> topicOf(String group, CallContext call) {
+  private CompletableFuture<String> topicOf(
+      String group, CallContext call, MethodDescriptor<?, ?> method) {
     return lookup
         .find(group, call)
         .thenApply(
@@ -87,7 +90,7 @@ final class LetterHandler {
                       .getConfig()
                       .getDeadLetterTopic();
               if (!topic.isEmpty()) {
-                parts.requireRead(call.caller(), topic);
+                requireRead(topic, call, method);
               }
               return topic;
             });
@@ -96,7 +99,8 @@ final class LetterHandler {
   CompletableFuture<ListDeadLettersResponse> list(
       ListDeadLettersRequest request, CallContext call) {
     PageBytes.checkSize(request.getPageSize());
-    return topicOf(request.getGroup(), call)
+    var method = QueueServiceGrpc.getListDeadLettersMethod();
+    return topicOf(request.getGroup(), call, method)
         .thenCompose(
             topic ->
                 topic.isEmpty()
@@ -105,7 +109,13 @@ final class LetterHandler {
                     : parts
                         .store
                         .open(request.getGroup(), topic)
-                        .thenCompose(log -> list(log, request)));
+                        .thenCompose(log -> list(log, request))
+                        // The right may have gone during the reads.
+                        .thenApply(
+                            page -> {
+                              requireRead(topic, call, method);
+                              return page;
+                            }));
   }
 
   private CompletableFuture<ListDeadLettersResponse> list(
@@ -168,7 +178,9 @@ final class LetterHandler {
   CompletableFuture<RedriveDeadLettersResponse> redrive(
       RedriveDeadLettersRequest request, CallContext call) {
     String group = request.getGroup();
-    return Async.ifAccepted(check(request), ok -> topicOf(group, call))
+    return Async.ifAccepted(
+            check(request),
+            ok -> topicOf(group, call, QueueServiceGrpc.getRedriveDeadLettersMethod()))
         .thenCompose(
             topic -> {
               if (topic.isEmpty()) {

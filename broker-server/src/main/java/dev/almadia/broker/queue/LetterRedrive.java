@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The work of one call of RedriveDeadLetters. One step at a time; nothing blocks.
@@ -187,6 +188,16 @@ final class LetterRedrive {
         && queue.topic().createTimeMs() <= letter.getAppendTimeMs();
   }
 
+  /** Precedes each step. The marks of a step that has reopened jobs are stored in any case. */
+  private void requireRights(List<DeadLetter> letters) {
+    Stream<String> sources =
+        letters.stream().filter(this::mayHaveOriginal).map(DeadLetter::getTopic).distinct();
+    parts
+        .rights()
+        .requireRedrive(
+            call, log.group(), Stream.concat(Stream.of(log.topic().name()), sources).toList());
+  }
+
   /** Offsets of one partition, of which all letters are known. */
   private final class Window {
     private final int partition;
@@ -213,12 +224,7 @@ final class LetterRedrive {
 
     CompletableFuture<Ok> redrive(Predicate<Long> isWanted) {
       List<Long> wanted = open.keySet().stream().filter(isWanted).toList();
-      wanted.stream()
-          .map(this::letterAt)
-          .filter(LetterRedrive.this::mayHaveOriginal)
-          .map(DeadLetter::getTopic)
-          .distinct()
-          .forEach(topic -> parts.requireRead(call.caller(), topic));
+      requireRights(wanted.stream().map(this::letterAt).toList());
       passOverOthers();
       // If marks cannot be stored, each call would reopen the same records.
       CompletableFuture<Ok> proven =
@@ -253,6 +259,7 @@ final class LetterRedrive {
     }
 
     private CompletableFuture<Ok> reopen(List<DeadLetter> letters) {
+      requireRights(letters);
       Map<TopicPartition, List<DeadLetter>> bySource = new LinkedHashMap<>();
       for (DeadLetter letter : letters) {
         if (mayHaveOriginal(letter)) {

@@ -22,7 +22,7 @@ import dev.almadia.broker.partition.read.Positions;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.security.AccessRefusals;
+import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.ClaimQueueRequest;
 import dev.almadia.internal.v1.ClaimQueueResponse;
@@ -37,7 +37,6 @@ import dev.almadia.v1.CreateQueueGroupResponse;
 import dev.almadia.v1.DeleteQueueGroupRequest;
 import dev.almadia.v1.DeleteQueueGroupResponse;
 import dev.almadia.v1.ErrorReason;
-import dev.almadia.v1.Permission;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.QueueConfig;
 import dev.almadia.v1.QueueGroup;
@@ -66,6 +65,8 @@ final class QueueAdmin {
   private final MetadataChanges changes;
   private final QueueLookup lookup;
   private final PositionLookup positions;
+  private final QueueRights rights;
+  private final QueueShares shares;
   private final Map<ClaimQueueRequest, CompletableFuture<ClaimQueueResponse>> claims =
       new ConcurrentHashMap<>();
 
@@ -74,33 +75,42 @@ final class QueueAdmin {
     this.changes = new MetadataChanges(parts);
     this.lookup = lookup;
     this.positions = positions;
+    this.rights = new QueueRights(broker);
+    this.shares = new QueueShares(broker);
   }
 
   CompletableFuture<CreateQueueGroupResponse> create(
       CreateQueueGroupRequest request, CallContext call) {
-    String name = request.getGroup();
-    return newQueues(name, request.getTopicsList(), request.getStart())
+    return newQueues(request.getGroup(), request.getTopicsList(), request.getStart())
         .thenCompose(
             queues ->
                 change(
                     QueueServiceGrpc.getCreateQueueGroupMethod(),
                     request,
                     call,
-                    image -> {
-                      if (image.queueGroups().containsKey(name)) {
-                        throw new BrokerException(QueueErrors.exists(name));
-                      }
-                      return put(
-                          configure(
-                                  image,
-                                  StoredQueueGroup.newBuilder().setGroup(name),
-                                  request.getConfig())
-                              .addAllQueues(queues));
-                    },
+                    image -> put(created(image, request, queues, call)),
                     (image, command, index) ->
                         CreateQueueGroupResponse.newBuilder()
                             .setGroup(described(command, index, call))
                             .build()));
+  }
+
+  private StoredQueueGroup.Builder created(
+      MetadataImage image,
+      CreateQueueGroupRequest request,
+      List<StoredQueue> queues,
+      CallContext call) {
+    if (image.queueGroups().containsKey(request.getGroup())) {
+      throw new BrokerException(QueueErrors.exists(request.getGroup()));
+    }
+    StoredQueueGroup.Builder group =
+        configure(image, StoredQueueGroup.newBuilder(), request.getConfig())
+            .setGroup(request.getGroup())
+            .setOwner(rights.clientOf(call.caller()).principal())
+            .addAllQueues(queues);
+    rights.takeOver(
+        group, call.caller(), call.origin(QueueServiceGrpc.getCreateQueueGroupMethod()));
+    return group;
   }
 
   CompletableFuture<UpdateQueueGroupResponse> update(
@@ -112,7 +122,7 @@ final class QueueAdmin {
                     QueueServiceGrpc.getUpdateQueueGroupMethod(),
                     request,
                     call,
-                    image -> put(updated(image, request, added, call.caller())),
+                    image -> put(updated(image, request, added, call)),
                     (image, command, index) ->
                         UpdateQueueGroupResponse.newBuilder()
                             .setGroup(described(command, index, call))
@@ -123,7 +133,7 @@ final class QueueAdmin {
       MetadataImage image,
       UpdateQueueGroupRequest request,
       List<StoredQueue> added,
-      Caller caller) {
+      CallContext call) {
     StoredQueueGroup old = image.queueGroups().get(request.getGroup());
     if (old == null) {
       throw new BrokerException(QueueErrors.notFound(request.getGroup()));
@@ -154,23 +164,12 @@ final class QueueAdmin {
       }
     }
     added.forEach(queue -> queues.putIfAbsent(queue.getTopic(), queue));
-    // The broker copies records from the topics to the dead-letter topic in this caller's name.
-    String target = group.getConfig().getDeadLetterTopic();
-    if (!target.isEmpty() && (request.getConfig().hasDeadLetterTopic() || !added.isEmpty())) {
-      require(caller, Permission.PERMISSION_TOPIC_WRITE, target);
-      queues.keySet().forEach(topic -> require(caller, Permission.PERMISSION_TOPIC_READ, topic));
+    group.clearQueues().addAllQueues(queues.values());
+    if (request.getConfig().hasDeadLetterTopic() || !added.isEmpty()) {
+      rights.takeOver(
+          group, call.caller(), call.origin(QueueServiceGrpc.getUpdateQueueGroupMethod()));
     }
-    return group.clearQueues().addAllQueues(queues.values());
-  }
-
-  private void require(Caller caller, Permission permission, String topic) {
-    if (!broker.access().allows(caller, permission, topic)) {
-      String shown =
-          broker.access().visibleTo(caller).seesTopic(topic)
-              ? topic
-              : "(a topic of the queue group)";
-      throw new BrokerException(AccessRefusals.denied(caller, permission, shown));
-    }
+    return group;
   }
 
   private static StoredQueueGroup.Builder configure(
@@ -291,8 +290,8 @@ final class QueueAdmin {
   }
 
   /** As {@link KafkaQueueCalls#subscribe}. */
-  CompletableFuture<QueueGroup> subscribe(CreateQueueGroupRequest request) {
-    CallContext call = CallContext.detached(Caller.SYSTEM, Context.ROOT);
+  CompletableFuture<QueueGroup> subscribe(CreateQueueGroupRequest request, Caller member) {
+    CallContext call = CallContext.detached(QueueRights.brokerFor(member), Context.ROOT);
     StoredQueueGroup known = broker.image().queueGroups().get(request.getGroup());
     if (known == null) {
       // Members that join at once race to create the group.
@@ -303,7 +302,7 @@ final class QueueAdmin {
                   Async.errorOf(thrown).reason() == ErrorReason.ERROR_REASON_QUEUE_EXISTS
                       ? lookup
                           .find(request.getGroup(), call)
-                          .thenCompose(image -> subscribe(request))
+                          .thenCompose(image -> subscribe(request, member))
                       : CompletableFuture.failedFuture(thrown));
     }
     List<String> missing =
@@ -412,19 +411,23 @@ final class QueueAdmin {
       MetadataChange.Answer<R> answer) {
     boolean hasEtag =
         request instanceof UpdateQueueGroupRequest update && !update.getEtag().isEmpty();
+    Object reservation = new Object();
+    Function<MetadataImage, Decision<MetadataCommand>> plan =
+        image -> {
+          MetadataCommand planned = command.apply(image);
+          if (planned.hasPutQueueGroup()) {
+            shares.reserve(reservation, planned.getPutQueueGroup(), call.caller());
+          }
+          return Decision.accept(planned);
+        };
     Context context = call.contextWith(call.caller());
     Context before = context.attach();
     try {
       return changes
           .start(
               new MetadataChange<>(
-                  method,
-                  request,
-                  image -> Decision.accept(command.apply(image)),
-                  false,
-                  !hasEtag,
-                  answer,
-                  (image, answered) -> true))
+                  method, request, plan, false, !hasEtag, answer, (image, answered) -> true))
+          .whenComplete(Cleanup.of((answered, thrown) -> shares.release(reservation)))
           .thenCompose(answered -> changes.awaitPropagation().thenApply(known -> answered));
     } finally {
       context.detach(before);

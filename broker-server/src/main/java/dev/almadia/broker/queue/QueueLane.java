@@ -141,6 +141,7 @@ final class QueueLane {
   private final BrokerContext broker;
   private final int number;
   private final ReadAhead.Window window;
+  private final JobMemory memory;
 
   private final List<Task<?>> tasks = new ArrayList<>();
   private final Deque<Receive> receives = new ArrayDeque<>();
@@ -170,6 +171,7 @@ final class QueueLane {
     this.number = number;
     this.term = term;
     this.window = lanes.readAhead.new Window();
+    this.memory = new JobMemory(broker.memory());
     this.reader = new QueueReader(partition, new Conversions(broker.meters()), lanes.cursor);
     this.deadLetters = new DeadLetters(broker, lanes.transactions);
     this.activity = new LaneActivity(broker, partition);
@@ -229,7 +231,7 @@ final class QueueLane {
         queue,
         number,
         config,
-        lanes.openMax(config),
+        memory.openMax(config),
         view.logStartOffset(),
         partition.stableEnd(view),
         broker.wallMillis(),
@@ -275,10 +277,23 @@ final class QueueLane {
       if (stepState == StepState.FAILED) {
         stepState = StepState.IDLE;
       }
+      countMemory();
     }
     Optional.ofNullable(facts(partition.view())).ifPresent(activity::sample);
     advance(partition.view());
     deadLetters.retry(this);
+  }
+
+  private void countMemory() {
+    QueueImage queue = QueueImage.find(broker.image(), group, partition.raftGroupId());
+    if (queue != null) {
+      memory.count(
+          queue.group().getOwner(),
+          queue.config(),
+          leader == null
+              ? partition.queues().rowCount(queue.start(number).getId())
+              : leader.rowCount());
+    }
   }
 
   /** Does what is due: a step, a timer, answers to watchers, or the lane's end. */
@@ -333,6 +348,7 @@ final class QueueLane {
 
   private synchronized @Nullable QueueChange draft(
       long draftTerm, QueueTable table, Function<String, Decision<Ok>> staging) {
+    countMemory();
     // Checked first, so that the facts are at least as new.
     boolean isBehind = broker.image().revision() < table.revision();
     QueueFacts facts = facts(partition.view());
@@ -355,6 +371,7 @@ final class QueueLane {
       lease(new Leasing(step, window), queue);
     }
     QueueChange change = step.end();
+    countMemory();
     for (RowRun run : change == null ? List.<RowRun>of() : change.getSteps(0).getRunsList()) {
       if (run.getState() == RowState.ROW_STATE_UNSPECIFIED) {
         window.drop(
@@ -421,14 +438,17 @@ final class QueueLane {
             broker.readPool(),
             () -> {
               long bytes = 0;
+              // A read must not evict its own first records.
+              long roomBytes = lanes.readAhead.bytesMax() / 2;
               for (long offset : offsets) {
                 QueueReader.Stretch stretch =
-                    bytes >= bytesMax || window.at(offset) != null
+                    bytes >= bytesMax || roomBytes <= 0 || window.at(offset) != null
                         ? null
                         : reader.read(view(), offset, offset < nextOffset ? 1 : SCAN_BYTES);
                 if (stretch != null) {
                   window.add(stretch);
                   bytes += stretch.bytes();
+                  roomBytes -= stretch.heapBytes();
                 }
               }
               return Ok.OK;
@@ -512,6 +532,7 @@ final class QueueLane {
       refused = takeCalls();
     }
     lanes.closed(this);
+    memory.close();
     window.drop(0, Long.MAX_VALUE, any -> true);
     refuse(refused);
   }

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.QueueErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metrics.Defects;
-import dev.almadia.broker.partition.core.queue.QueueState;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.PartitionQueues;
@@ -21,7 +22,6 @@ import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.QueueChange;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.raft.shard.GroupView;
-import dev.almadia.v1.QueueConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -39,15 +39,10 @@ import org.jspecify.annotations.Nullable;
 final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoCloseable {
   static final long TURN_MS = 1_000;
 
-  private static final long READ_AHEAD_BYTES_MAX = 64 << 20;
-
-  /** Each turn cuts the holders, errors and workers of all lanes to this size. */
-  private static final long NOTE_BYTES_MAX = 64 << 20;
-
-  /** A broker with more rows than this lets each of its lanes open only a few. */
-  private static final long ROWS_MAX = 2_000_000;
-
-  private static final int CROWDED_OPEN_MAX = 100;
+  // The limits of each cache: the records that are read ahead, and the notes with the workers'
+  // names.
+  private static final long CACHE_BYTES_MIN = 4 << 20;
+  private static final long CACHE_BYTES_MAX = 64 << 20;
 
   /** A queue in one partition. */
   private record Wanted(QueueImage queue, int partition) {}
@@ -56,7 +51,7 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
 
   final BrokerContext broker;
   final TransactionServices transactions;
-  final ReadAhead readAhead = new ReadAhead(READ_AHEAD_BYTES_MAX);
+  final ReadAhead readAhead;
   final ReadCursor cursor = new ReadCursor.Shared();
 
   private final LocalPartitions partitions;
@@ -70,13 +65,14 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
   private MetadataImage turnImage = MetadataImage.EMPTY;
   private Map<Long, List<Wanted>> wanted = Map.of();
 
-  // Set by each turn, read by steps.
-  private volatile boolean isCrowded;
+  /** What the last turn has counted for each owner. Timer thread. */
+  private Map<String, Long> replicaBytes = Map.of();
 
   QueueLanes(BrokerContext broker, LocalPartitions partitions, TransactionServices transactions) {
     this.broker = broker;
     this.partitions = partitions;
     this.transactions = transactions;
+    this.readAhead = new ReadAhead(cacheBytes());
     this.meters = new QueueMeters(broker);
     this.duties = new LeaderDuties<>(broker, broker.timers(), this);
   }
@@ -91,8 +87,10 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
     duties.close();
   }
 
-  int openMax(QueueConfig config) {
-    return isCrowded ? Math.min(CROWDED_OPEN_MAX, config.getMaxOpen()) : config.getMaxOpen();
+  /** The two caches divide what the rows leave free, so they never keep a job from opening. */
+  private long cacheBytes() {
+    FairShares jobs = broker.memory().of(Bound.JOBS);
+    return Math.max(CACHE_BYTES_MIN, Math.min(CACHE_BYTES_MAX, (jobs.limit() - jobs.used()) / 2));
   }
 
   /** Finds or starts a lane. */
@@ -172,15 +170,28 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
       }
     }
     List<Long> local = wanted.keySet().stream().filter(partitions::isOpen).toList();
-    isCrowded =
-        local.stream()
-                .flatMap(id -> partitions.get(id).queues().applied().values().stream())
-                .mapToLong(QueueState::rowCount)
-                .sum()
-            > ROWS_MAX;
+    countReplicas(local);
     // A new queue does not wake its partitions.
     duties.visitNext(local);
     return true;
+  }
+
+  /** Counts the queues that have no lane here. A lane counts its own rows, at each step. */
+  private void countReplicas(List<Long> raftGroupIds) {
+    Map<String, Long> counted = new HashMap<>();
+    for (long id : raftGroupIds) {
+      Set<String> led = lanesOf(id).stream().map(lane -> lane.group).collect(Collectors.toSet());
+      for (Wanted one : wanted.getOrDefault(id, List.of())) {
+        if (!led.contains(one.queue.name())) {
+          int rows = partitions.get(id).queues().rowCount(one.queue.start(one.partition).getId());
+          counted.merge(one.queue.group().getOwner(), JobMemory.replicaBytes(rows), Long::sum);
+        }
+      }
+    }
+    Map<String, Long> growth = new HashMap<>(counted);
+    replicaBytes.forEach((owner, bytes) -> growth.merge(owner, -bytes, Long::sum));
+    growth.forEach(broker.memory().of(Bound.JOBS)::add);
+    replicaBytes = counted;
   }
 
   @Override
@@ -196,15 +207,15 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
         lane.close();
       }
     }
-    boundNotes(all());
+    readAhead.resize(cacheBytes());
+    boundNotes(all(), cacheBytes());
     meters.update(all());
   }
 
   /** The lanes with few notes keep all, and the others share the rest equally. */
-  private static void boundNotes(List<QueueLane> lanes) {
-    long[] sizes =
-        lanes.stream().mapToLong(lane -> lane.trimNotes(NOTE_BYTES_MAX)).sorted().toArray();
-    long leftBytes = NOTE_BYTES_MAX;
+  private static void boundNotes(List<QueueLane> lanes, long bytesMax) {
+    long[] sizes = lanes.stream().mapToLong(lane -> lane.trimNotes(bytesMax)).sorted().toArray();
+    long leftBytes = bytesMax;
     for (int i = 0; i < sizes.length; leftBytes -= sizes[i++]) {
       long shareBytes = leftBytes / (sizes.length - i);
       if (sizes[i] > shareBytes) {

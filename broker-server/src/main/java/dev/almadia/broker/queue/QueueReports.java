@@ -24,6 +24,7 @@ import dev.almadia.v1.ListQueueGroupsResponse;
 import dev.almadia.v1.QueueGroup;
 import dev.almadia.v1.QueueInfo;
 import dev.almadia.v1.QueuePartition;
+import dev.almadia.v1.QueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -72,6 +73,10 @@ final class QueueReports {
         .map(StoredQueue::getTopic)
         .filter(seesTopic)
         .forEach(topic -> described.addQueuesBuilder().setTopic(topic));
+    String target = group.getConfig().getDeadLetterTopic();
+    if (!target.isEmpty() && !seesTopic.test(target)) {
+      described.getConfigBuilder().setDeadLetterTopic(QueueRights.HIDDEN);
+    }
     return described;
   }
 
@@ -136,12 +141,25 @@ final class QueueReports {
             (done, counts) -> {
               for (int i = 0; i < groups.size(); i++) {
                 for (QueueInfo.Builder info : groups.get(i).getQueuesBuilderList()) {
+                  if (groups.get(i).getConfig().getDeadLetterTopic().equals(QueueRights.HIDDEN)) {
+                    hideTarget(info.getStatsBuilder());
+                    info.getPartitionsBuilderList().stream()
+                        .filter(QueuePartition.Builder::hasStats)
+                        .forEach(one -> hideTarget(one.getStatsBuilder()));
+                  }
                   if (!counts.get(i).isRefused()) {
                     info.setDeadLetters(counts.get(i).value().getOrDefault(info.getTopic(), 0L));
                   }
                 }
               }
             });
+  }
+
+  private static void hideTarget(QueueStats.Builder stats) {
+    if (!stats.getDeadLetterAdvice().isEmpty()) {
+      stats.setDeadLetterAdvice(
+          "Dead letters cannot be written to a topic that you may not describe. Ask an administrator, or set another one with 'almadia queues alter --dead-letter'");
+    }
   }
 
   private CompletableFuture<?> addStats(

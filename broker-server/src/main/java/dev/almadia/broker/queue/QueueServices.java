@@ -2,6 +2,7 @@
 package dev.almadia.broker.queue;
 
 import dev.almadia.broker.cluster.ControlParts;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.core.Caller;
@@ -98,8 +99,13 @@ public final class QueueServices implements KafkaQueueCalls {
   }
 
   @Override
-  public CompletableFuture<QueueGroup> subscribe(CreateQueueGroupRequest request) {
-    return admin.subscribe(request);
+  public CompletableFuture<QueueGroup> subscribe(CreateQueueGroupRequest request, Caller member) {
+    return admin.subscribe(request, member);
+  }
+
+  @Override
+  public MemoryBounds memory() {
+    return leaders.broker().memory();
   }
 
   @Override

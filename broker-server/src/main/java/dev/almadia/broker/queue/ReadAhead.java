@@ -21,12 +21,29 @@ import org.jspecify.annotations.Nullable;
 final class ReadAhead {
   private record Key(Window window, long fromOffset) {}
 
-  private final long bytesMax;
   private final Set<Key> oldestFirst = new LinkedHashSet<>();
+  private long bytesMax;
   private long bytes;
 
   ReadAhead(long bytesMax) {
     this.bytesMax = bytesMax;
+  }
+
+  synchronized long bytesMax() {
+    return bytesMax;
+  }
+
+  /** The newest stretch stays, because a step may be about to lease it. */
+  synchronized void resize(long nextBytesMax) {
+    bytesMax = nextBytesMax;
+    evict(1);
+  }
+
+  private void evict(int kept) {
+    while (bytes > bytesMax && oldestFirst.size() > kept) {
+      Key oldest = oldestFirst.iterator().next();
+      oldest.window.remove(oldest.fromOffset);
+    }
   }
 
   /** The part of one lane. */
@@ -47,10 +64,7 @@ final class ReadAhead {
       synchronized (ReadAhead.this) {
         remove(stretch.fromOffset());
         bytes += stretch.heapBytes();
-        while (bytes > bytesMax && !oldestFirst.isEmpty()) {
-          Key oldest = oldestFirst.iterator().next();
-          oldest.window.remove(oldest.fromOffset);
-        }
+        evict(0);
         stretches.put(stretch.fromOffset(), stretch);
         oldestFirst.add(new Key(this, stretch.fromOffset()));
       }

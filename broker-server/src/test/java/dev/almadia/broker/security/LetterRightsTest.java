@@ -14,6 +14,9 @@ import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,49 +25,149 @@ import org.junit.jupiter.api.io.TempDir;
 class LetterRightsTest {
   private static final String GROUP = "group: 'mail' ";
 
-  @Test
-  void callersNeedToReadTheTopicsAndNoRightOnTheMarks(@TempDir Path folder) throws Exception {
-    try (TestCluster cluster =
+  private static TestCluster cluster;
+  private static Channel admin;
+
+  @BeforeAll
+  static void start(@TempDir Path folder) throws Exception {
+    cluster =
         new TestCluster(folder, 2)
             .with("tick-ms", "10")
             .with("heartbeat-ms", "20")
             .secured()
-            .startAll()) {
-      Channel admin = cluster.channel(1);
-      for (String topic : List.of("jobs", "dead")) {
-        ok(
-            admin,
-            "CreateTopic",
-            "topic {topic: '" + topic + "' partitions: 1 replication_factor: 1}");
-      }
-      cluster.awaitSettled();
-      ok(
-          admin,
-          "CreateQueueGroup",
-          GROUP + "topics: 'jobs' config {scheduled: true dead_letter_topic: 'dead'}");
-      ok(
-          admin,
-          "Produce",
-          "topic: 'jobs' batch {records {records {headers {key: 'almadia-deliver-at' value: 'x'}}}}");
-      // Broker 2 forwards redrives.
-      Channel withoutLetters = owner(cluster, "one", "topic_patterns: 'jobs'");
-      Channel withoutJobs = owner(cluster, "two", "topic_patterns: 'dead'");
-      Channel withBoth = owner(cluster, "three", "topic_patterns: ['jobs', 'dead']");
-      ok(admin, "Receive", GROUP + "topic: 'jobs'");
-      await().until(() -> call(withoutLetters, "GetQueueGroup", GROUP).contains("dead_letters: 1"));
-      await().until(() -> call(withBoth, "ListDeadLetters", GROUP).contains("dead_letters {"));
+            .startAll();
+    admin = cluster.channel(1);
+  }
 
-      assertThat(call(withoutLetters, "ListDeadLetters", GROUP)).startsWith("ACCESS_DENIED");
-      for (Channel lacking : List.of(withoutLetters, withoutJobs)) {
-        assertThat(call(lacking, "RedriveDeadLetters", GROUP + "all: true"))
-            .startsWith("ACCESS_DENIED");
-      }
-      await()
-          .until(
-              () ->
-                  call(withBoth, "RedriveDeadLetters", GROUP + "all: true")
-                      .contains("redriven: 1"));
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void callersNeedToReadTheTopicsAndNoRightOnTheMarks() {
+    createTopics("jobs", "dead");
+    ok(
+        admin,
+        "CreateQueueGroup",
+        GROUP + "topics: 'jobs' config {scheduled: true dead_letter_topic: 'dead'}");
+    ok(
+        admin,
+        "Produce",
+        "topic: 'jobs' batch {records {records {headers {key: 'almadia-deliver-at' value: 'x'}}}}");
+    // Broker 2 forwards redrives.
+    Channel withoutLetters = owner(cluster, "one", "topic_patterns: 'jobs'");
+    Channel withoutJobs = owner(cluster, "two", "topic_patterns: 'dead'");
+    Channel withBoth = owner(cluster, "three", "topic_patterns: ['jobs', 'dead']");
+    ok(admin, "Receive", GROUP + "topic: 'jobs'");
+    await().until(() -> call(withoutLetters, "GetQueueGroup", GROUP).contains("dead_letters: 1"));
+    await().until(() -> call(withBoth, "ListDeadLetters", GROUP).contains("dead_letters {"));
+
+    assertThat(call(withoutLetters, "ListDeadLetters", GROUP))
+        .startsWith("ACCESS_DENIED")
+        .doesNotContain("dead");
+    assertThat(call(withoutLetters, "ListQueueGroups", ""))
+        .contains("(hidden)")
+        .doesNotContain("\"dead\"");
+    await().until(() -> call(admin, "GetSecurityReport", "").contains("ListDeadLetters"));
+    for (Channel lacking : List.of(withoutLetters, withoutJobs)) {
+      assertThat(call(lacking, "RedriveDeadLetters", GROUP + "all: true"))
+          .startsWith("ACCESS_DENIED");
     }
+    await()
+        .until(
+            () ->
+                call(withBoth, "RedriveDeadLetters", GROUP + "all: true").contains("redriven: 1"));
+
+    deny("added", "three", "GROUP", "mail.redrive");
+    ok(admin, "Produce", "topic: 'dead' batch {records {records {}}}");
+    assertThat(call(withBoth, "RedriveDeadLetters", GROUP + "all: true"))
+        .contains("mail.redrive", "an ACL denies it");
+  }
+
+  @Test
+  void aRefusedDeadLetterWaitsForAGrantOrAnotherWriter() {
+    String group = "group: 'mail2' ";
+    String config = "config {scheduled: true dead_letter_topic: 'w.dead'}";
+    createTopics("w.jobs", "w.dead");
+    ok(
+        owner(cluster, "writer", "topic_patterns: 'w.*'"),
+        "CreateQueueGroup",
+        group + "topics: 'w.jobs' " + config);
+
+    deny("added", "writer", "TOPIC", "w.dead");
+    assertThat(killJob(group, "TOPIC_WRITE"))
+        .contains("key:writer", "Grant the right")
+        .doesNotContain("dead_lettered");
+    deny("removed", "writer", "TOPIC", "w.dead");
+    awaitReport(group, "dead_lettered: 1");
+
+    deny("added", "writer", "TOPIC", "w.jobs");
+    assertThat(killJob(group, "TOPIC_READ")).contains("dead_lettered: 1");
+    ok(owner(cluster, "heir", "topic_patterns: 'w.*'"), "UpdateQueueGroup", group + config);
+    awaitReport(group, "dead_lettered: 2");
+  }
+
+  @Test
+  void aReadersQueuesLeaveRoomOnTheTopic() {
+    createTopics("shared");
+    Channel reader = owner(cluster, "reader", "");
+    ok(
+        admin,
+        "GrantRole",
+        "binding {principal: 'key:reader' role: ACCESS_ROLE_READER topic_patterns: 'shared'}");
+    cluster.awaitSettled();
+    assertThat(
+            call(
+                reader,
+                "CreateQueueGroup",
+                "group: 'mail-all' topics: 'shared' config {max_open: 100000}"))
+        .startsWith("GROUP_LIMIT");
+
+    List<TextCall> atOnce =
+        IntStream.range(0, 12)
+            .mapToObj(
+                i ->
+                    new TextCall(
+                        reader, "CreateQueueGroup", "group: 'mail-" + i + "' topics: 'shared'"))
+            .toList();
+
+    assertThat(atOnce.stream().map(TextCall::first).filter(answer -> answer.startsWith("OK")))
+        .hasSize(8);
+    ok(admin, "CreateQueueGroup", "group: 'rest' topics: 'shared' config {max_open: 20000}");
+  }
+
+  private static String killJob(String group, String awaited) {
+    ok(
+        admin,
+        "Produce",
+        "topic: 'w.jobs' batch {records {records {headers {key: 'almadia-deliver-at' value: 'x'}}}}");
+    ok(admin, "Receive", group + "topic: 'w.jobs'");
+    return awaitReport(group, awaited);
+  }
+
+  private static String awaitReport(String group, String text) {
+    return await()
+        .until(() -> call(admin, "GetQueueGroup", group), report -> report.contains(text));
+  }
+
+  private static void deny(String change, String user, String type, String name) {
+    ok(
+        admin,
+        "ChangeAcls",
+        "%s {principal: 'User:%s' resource_type: '%s' resource_name: '%s' operation: 'ALL' deny: true}"
+            .formatted(change, user, type, name));
+    cluster.awaitSettled();
+  }
+
+  private static void createTopics(String... topics) {
+    for (String topic : topics) {
+      ok(
+          admin,
+          "CreateTopic",
+          "topic {topic: '" + topic + "' partitions: 1 replication_factor: 1}");
+    }
+    cluster.awaitSettled();
   }
 
   private static Channel owner(TestCluster cluster, String name, String topics) {
@@ -77,7 +180,7 @@ class LetterRightsTest {
     ok(
         cluster.channel(1),
         "GrantRole",
-        "binding {principal: 'key:%s' role: ACCESS_ROLE_OWNER group_patterns: 'mail' %s}"
+        "binding {principal: 'key:%s' role: ACCESS_ROLE_OWNER group_patterns: 'mail*' %s}"
             .formatted(name, topics));
     cluster.awaitSettled();
     Metadata headers = new Metadata();

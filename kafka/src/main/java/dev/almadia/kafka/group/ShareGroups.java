@@ -10,6 +10,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 import com.google.common.collect.Lists;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.SafeText;
@@ -66,12 +67,19 @@ final class ShareGroups {
   private final ClusterView cluster;
   private final KafkaGroupCalls coordinators;
   private final KafkaQueueCalls queues;
-  private final ShareMembers members = new ShareMembers(System::nanoTime);
+  private final ShareMembers members;
 
   ShareGroups(ClusterView cluster, KafkaGroupCalls coordinators, KafkaQueueCalls queues) {
     this.cluster = cluster;
     this.coordinators = coordinators;
     this.queues = queues;
+    this.members = new ShareMembers(System::nanoTime, queues.memory().of(Bound.JOBS));
+    queues
+        .memory()
+        .watch(
+            "bytes for members of share groups",
+            "close unused share consumers, or raise " + Bound.JOBS.setting().key(),
+            members::usage);
   }
 
   boolean exists(String group) {
@@ -203,8 +211,14 @@ final class ShareGroups {
       throw Errors.TOPIC_AUTHORIZATION_FAILED.exception(
           "Adding a topic to this group needs the right to write to its dead-letter topic.");
     }
+    // A member that may only describe a topic joins as in Kafka, but creates no queue on it.
+    List<String> added =
+        topics.stream()
+            .map(TopicImage::name)
+            .filter(topic -> !hasTopic(name, topic) && context.allows(PERMISSION_TOPIC_READ, topic))
+            .toList();
     return queues
-        .subscribe(creation(name, topics.stream().map(TopicImage::name).toList()))
+        .subscribe(creation(name, added), context.caller())
         .thenApplyAsync(
             group -> {
               QueueConfig config = group.getConfig();
@@ -212,7 +226,11 @@ final class ShareGroups {
               var beat = new ShareMembers.Beat(member, request.memberEpoch(), hashOf(topics));
               response.setMemberEpoch(
                   members
-                      .put(name, beat, ShareConfigs.sessionTimeoutMs(config))
+                      .put(
+                          name,
+                          context.caller().principal(),
+                          beat,
+                          ShareConfigs.sessionTimeoutMs(config))
                       .orElseThrow(Errors.GROUP_MAX_SIZE_REACHED::exception));
               return response.setHeartbeatIntervalMs(ShareConfigs.heartbeatIntervalMs(config));
             },

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.group;
 
 import com.google.common.math.IntMath;
+import dev.almadia.broker.core.FairShares;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +22,6 @@ import org.jspecify.annotations.Nullable;
  * epoch continues above those that the members bring.
  */
 final class ShareMembers {
-  static final long BYTES_MAX = 32 << 20;
-
-  /** Leaves most of the memory to other groups. */
-  static final long GROUP_BYTES_MAX = BYTES_MAX / 8;
 
   private static final int MEMBER_BYTES = 600;
   private static final int TOPIC_BYTES = 50;
@@ -44,7 +41,13 @@ final class ShareMembers {
   record Beat(Member member, int epoch, long assignment) {}
 
   /** A member may still send its previous epoch, because a response can be lost. */
-  record Seen(Member member, int epoch, int previousEpoch, long assignment, long endNanos) {
+  record Seen(
+      Member member,
+      String principal,
+      int epoch,
+      int previousEpoch,
+      long assignment,
+      long endNanos) {
     boolean accepts(int sentEpoch) {
       return sentEpoch >= previousEpoch && sentEpoch <= epoch;
     }
@@ -62,10 +65,17 @@ final class ShareMembers {
 
   private final Map<String, Group> groups = new HashMap<>();
   private final LongSupplier nanoTime;
+  private final FairShares jobs;
+  private final FairShares shares;
   private long sweptNanos;
-  private long bytes;
 
-  ShareMembers(LongSupplier nanoTime) {
+  /**
+   * Members count in the memory of jobs. They may always have an eighth of it, because they finish
+   * jobs.
+   */
+  ShareMembers(LongSupplier nanoTime, FairShares jobs) {
+    this.jobs = jobs;
+    this.shares = new FairShares(jobs.limit() / 8);
     this.nanoTime = nanoTime;
     sweptNanos = nanoTime.getAsLong();
   }
@@ -74,12 +84,14 @@ final class ShareMembers {
    * Adds or replaces a member, starts its session anew, and returns its epoch. Empty if it does not
    * fit.
    */
-  synchronized OptionalInt put(String name, Beat beat, int sessionTimeoutMs) {
+  synchronized OptionalInt put(String name, String caller, Beat beat, int sessionTimeoutMs) {
     Member member = beat.member;
     Group group = find(name);
     Seen old = group.members.get(member.id);
     long addedBytes = member.bytes(name) - (old == null ? 0 : old.member.bytes(name));
-    if (bytes + addedBytes > BYTES_MAX || group.bytes + addedBytes > GROUP_BYTES_MAX) {
+    String principal = old == null ? caller : old.principal;
+    // One group leaves most of the memory to the others.
+    if (group.bytes + addedBytes > shares.limit() / 4 || !shares.tryTake(principal, addedBytes)) {
       return OptionalInt.empty();
     }
     if (old == null
@@ -91,9 +103,10 @@ final class ShareMembers {
     int previousEpoch = old != null && old.epoch == group.epoch ? old.previousEpoch : beat.epoch;
     long endNanos = nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(sessionTimeoutMs);
     group.members.put(
-        member.id, new Seen(member, group.epoch, previousEpoch, beat.assignment, endNanos));
+        member.id,
+        new Seen(member, principal, group.epoch, previousEpoch, beat.assignment, endNanos));
     group.bytes += addedBytes;
-    bytes += addedBytes;
+    jobs.add(principal, addedBytes);
     groups.put(name, group);
     return OptionalInt.of(group.epoch);
   }
@@ -115,8 +128,10 @@ final class ShareMembers {
     Group group = groups.get(name);
     Seen seen = group == null ? null : group.members.remove(id);
     if (group != null && seen != null) {
-      group.bytes -= seen.member.bytes(name);
-      bytes -= seen.member.bytes(name);
+      long bytes = seen.member.bytes(name);
+      group.bytes -= bytes;
+      shares.release(seen.principal, bytes);
+      jobs.release(seen.principal, bytes);
       group.raiseEpochAbove(0);
       if (group.members.isEmpty()) {
         groups.remove(name);
@@ -124,8 +139,18 @@ final class ShareMembers {
     }
   }
 
-  /** Removes the silent members of all groups first, at most once a second. */
+  synchronized FairShares.Usage usage() {
+    sweep();
+    return shares.usage();
+  }
+
   private Group find(String name) {
+    sweep();
+    return Objects.requireNonNullElseGet(groups.get(name), Group::new);
+  }
+
+  /** Removes the silent members of all groups, at most once a second. */
+  private void sweep() {
     long nowNanos = nanoTime.getAsLong();
     if (nowNanos - sweptNanos >= SWEEP_NANOS) {
       sweptNanos = nowNanos;
@@ -137,6 +162,5 @@ final class ShareMembers {
         }
       }
     }
-    return Objects.requireNonNullElseGet(groups.get(name), Group::new);
   }
 }

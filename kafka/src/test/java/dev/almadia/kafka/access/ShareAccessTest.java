@@ -8,7 +8,9 @@ import dev.almadia.kafka.RawClient;
 import dev.almadia.kafka.RawShareClient;
 import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.AccessServiceGrpc;
+import dev.almadia.v1.Acl;
 import dev.almadia.v1.Binding;
+import dev.almadia.v1.ChangeAclsRequest;
 import dev.almadia.v1.CreateApiKeyRequest;
 import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.GrantRoleRequest;
@@ -246,5 +248,28 @@ class ShareAccessTest {
             .build());
 
     assertThat(session().lease(1).throttleTimeMs()).isPositive();
+  }
+
+  @Test
+  void onlyAMemberThatMayReadCreatesAQueue() throws IOException {
+    grant(AccessRole.ACCESS_ROLE_READER);
+    access.changeAcls(
+        ChangeAclsRequest.newBuilder()
+            .addAdded(
+                Acl.newBuilder()
+                    .setPrincipal("User:" + name)
+                    .setResourceType("TOPIC")
+                    .setResourceName("jobs")
+                    .setOperation("DESCRIBE"))
+            .build());
+    var broker = cluster.brokers().runningBroker(1);
+
+    assertThat(session().join("jobs")).isEqualTo(Errors.NONE);
+    assertThat(broker.image().queueGroups().get(name).getQueuesCount()).isZero();
+
+    grant(AccessRole.ACCESS_ROLE_READER, "jobs");
+    assertThat(session().join("jobs")).isEqualTo(Errors.NONE);
+    assertThat(broker.image().queueGroups().get(name).getQueuesCount()).isOne();
+    assertThat(broker.image().queueGroups().get(name).getOwner()).isEqualTo("key:" + name);
   }
 }

@@ -3,6 +3,7 @@ package dev.almadia.kafka.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.core.FairShares;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -12,14 +13,16 @@ import org.junit.jupiter.api.Test;
 
 class ShareMembersTest {
   private final AtomicLong nowNanos = new AtomicLong();
-  private final ShareMembers members = new ShareMembers(nowNanos::get);
+  private final FairShares jobs = new FairShares(128 << 20);
+  private final ShareMembers members = new ShareMembers(nowNanos::get, jobs);
 
   /** The member takes a little more than a quarter of a group's memory. */
   private boolean join(String group, String id) {
-    String clientId = "x".repeat((int) ShareMembers.GROUP_BYTES_MAX / 8);
+    String clientId = "x".repeat(512 << 10);
     return members
         .put(
             group,
+            "key:ads",
             new ShareMembers.Beat(new ShareMembers.Member(id, null, clientId, "", List.of()), 0, 0),
             5_000)
         .isPresent();
@@ -27,7 +30,9 @@ class ShareMembersTest {
 
   private int beat(String id, int epoch, long assignment) {
     var member = new ShareMembers.Member(id, null, "", "", List.of());
-    return members.put("g", new ShareMembers.Beat(member, epoch, assignment), 5_000).orElseThrow();
+    return members
+        .put("g", "key:shop", new ShareMembers.Beat(member, epoch, assignment), 5_000)
+        .orElseThrow();
   }
 
   @Test
@@ -70,7 +75,7 @@ class ShareMembersTest {
   @Test
   void silentMembersMakeRoomInAFullBroker() {
     assertThat(IntStream.range(0, 40).filter(group -> join("g" + group, "a")).count())
-        .isEqualTo(31);
+        .isEqualTo(13);
     nowNanos.set(TimeUnit.SECONDS.toNanos(4));
     join("g0", "a");
     nowNanos.set(TimeUnit.SECONDS.toNanos(6));
@@ -78,5 +83,16 @@ class ShareMembersTest {
     assertThat(join("late", "a")).isTrue();
     assertThat(members.of("g0")).hasSize(1);
     assertThat(members.of("g1")).isEmpty();
+  }
+
+  @Test
+  void onePrincipalLeavesRoomForAnotherAndSilenceReleasesAll() {
+    IntStream.range(0, 40).forEach(group -> join("g" + group, "a"));
+
+    assertThat(beat("a", 0, 0)).isEqualTo(1);
+    assertThat(jobs.used()).isEqualTo(members.usage().used());
+
+    nowNanos.set(TimeUnit.SECONDS.toNanos(6));
+    assertThat(List.of(members.usage().used(), jobs.used())).containsOnly(0L);
   }
 }

@@ -17,8 +17,6 @@ import java.util.TreeMap;
 
 /** Applies the metadata commands about queue groups. */
 final class QueueGroupChanges {
-  private static final int GROUPS_MAX = 10_000;
-  private static final int TOPIC_QUEUES_MAX = 64;
 
   private QueueGroupChanges() {}
 
@@ -64,7 +62,8 @@ final class QueueGroupChanges {
     }
     String name = group.getGroup();
     Decision<Ok> verdict =
-        QueueErrors.checkLimit(name, "queue groups", all.size(), GROUPS_MAX, "delete unused ones");
+        QueueErrors.checkLimit(
+            name, "queue groups", all.size(), QueueImage.GROUPS_MAX, "delete unused ones");
     for (Map.Entry<String, IntSummaryStatistics> topic : open.entrySet()) {
       String where = " on topic '" + topic.getKey() + "'";
       verdict =
@@ -75,7 +74,7 @@ final class QueueGroupChanges {
                           name,
                           "queues" + where,
                           topic.getValue().getCount(),
-                          TOPIC_QUEUES_MAX,
+                          QueueImage.TOPIC_QUEUES_MAX,
                           "delete unused ones"))
               .then(
                   ok ->

@@ -20,6 +20,9 @@ public record QueueImage(StoredQueueGroup group, StoredQueue queue, TopicImage t
    */
   public static final int OPEN_MAX = 100_000;
 
+  public static final int GROUPS_MAX = 10_000;
+  public static final int TOPIC_QUEUES_MAX = 64;
+
   private static final int LEASE_MS = 30_000;
   private static final int DELIVERIES = 5;
   private static final int BACKOFF_MIN_MS = 1_000;

@@ -49,6 +49,12 @@ public final class PartitionQueues {
     return table.queues();
   }
 
+  /** The number of a queue's applied rows. */
+  public int rowCount(long queueId) {
+    QueueState queue = applied().get(queueId);
+    return queue == null ? 0 : queue.rowCount();
+  }
+
   /** The applied table. Shard thread only. */
   public QueueChange state() {
     return table.state();

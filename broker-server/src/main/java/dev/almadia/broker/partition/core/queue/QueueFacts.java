@@ -10,7 +10,7 @@ import dev.almadia.v1.TopicConfig;
  * What the leader of a queue's partition knows at one moment, besides the queue's state.
  *
  * @param config with all defaults
- * @param openMax max_open, or less on a broker with too many rows
+ * @param openMax max_open, or less if memory is short
  * @param endOffset the end of the records whose fate is known
  */
 public record QueueFacts(

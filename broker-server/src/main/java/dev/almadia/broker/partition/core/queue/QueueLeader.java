@@ -92,6 +92,10 @@ public final class QueueLeader {
     return draining.name(facts.monotonicMs());
   }
 
+  public int rowCount() {
+    return rows.size();
+  }
+
   public JobNotes notes() {
     return notes;
   }
@@ -192,7 +196,7 @@ public final class QueueLeader {
         + openMax
         + " open records, so later ones wait. "
         + (openMax < facts.config().getMaxOpen()
-            ? "Its broker has too many open records. Lower max_open of other queue groups, or add brokers"
+            ? "The queues of this group's creator have used their share of a broker's memory. Finish jobs, delete unused queues, or raise job-memory-bytes"
             : rows.advice());
   }
 }

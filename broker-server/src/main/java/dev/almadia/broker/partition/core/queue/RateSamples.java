@@ -35,6 +35,13 @@ public final class RateSamples {
     while (oldestFirst.size() > 1 && oldestFirst.get(1).monotonicMs <= monotonicMs - RECENT_MS) {
       oldestFirst.remove(0);
     }
+    // Samples that are too old for the rates serve only the count of dead letters.
+    for (int i = oldestFirst.size() - 2; i > 0; i--) {
+      if (oldestFirst.get(i + 1).monotonicMs <= monotonicMs - RATE_MS
+          && oldestFirst.get(i).counts.deadLetters == oldestFirst.get(i - 1).counts.deadLetters) {
+        oldestFirst.remove(i);
+      }
+    }
   }
 
   private Sample newest(int skipped) {

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.queue;
+
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.core.FairShares;
+import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.QueueConfig;
+
+/**
+ * Counts one lane in {@link Bound#JOBS} for its group's owner, and says how many rows it may have.
+ * The lane's lock guards it, except for {@link #openMax}.
+ *
+ * <p>The rule of fair shares applies twice: among principals, and among the lanes of one. So the
+ * largest lanes of the largest principal are the first that open no more rows.
+ */
+final class JobMemory implements AutoCloseable {
+  /** A lane may always have so many rows, so that every queue makes progress. */
+  static final int OPEN_MIN = 10;
+
+  // The heap of a queue and of a row on every replica, and what the leader adds.
+  private static final int STATE_BYTES = 400;
+  private static final int ROW_BYTES = 130;
+  private static final int LANE_BYTES = 4_000;
+  private static final int LEADER_ROW_BYTES = 220;
+  private static final int KEY_BYTES = 220;
+
+  /** A lane with the rows that it may always have. */
+  static final int SMALL_LANE_BYTES =
+      STATE_BYTES + LANE_BYTES + OPEN_MIN * (ROW_BYTES + LEADER_ROW_BYTES);
+
+  private final MemoryBounds memory;
+  private final FairShares.Holding holding;
+  private String owner = FairShares.NOBODY;
+
+  // Read without the lane's lock.
+  private volatile int rowsMax = Integer.MAX_VALUE;
+
+  JobMemory(MemoryBounds memory) {
+    this.memory = memory;
+    this.holding = memory.of(Bound.JOBS).open(owner);
+  }
+
+  /** The heap of a queue on a replica without a lane. */
+  static long replicaBytes(int rows) {
+    return STATE_BYTES + (long) rows * ROW_BYTES;
+  }
+
+  /** Counts the lane's rows, and finds its room for more. */
+  void count(String principal, QueueConfig config, int rows) {
+    if (!principal.equals(owner)) {
+      owner = principal;
+      holding.moveTo(principal);
+    }
+    long rowBytes = ROW_BYTES + LEADER_ROW_BYTES + (config.getKeyOrder() ? KEY_BYTES : 0L);
+    holding.set(STATE_BYTES + LANE_BYTES + rows * rowBytes);
+    int wanted = config.getMaxOpen() - rows;
+    int room = wanted;
+    // A seventh of the lane's size stays free for the owner's other lanes.
+    while (room > 0 && !admits((room + (rows + room) / 7) * rowBytes)) {
+      room /= 4;
+    }
+    rowsMax = room == wanted ? Integer.MAX_VALUE : Math.max(OPEN_MIN, rows + room);
+  }
+
+  private boolean admits(long bytes) {
+    return !memory
+        .checkGrowth(Bound.JOBS, owner, bytes, ErrorReason.ERROR_REASON_GROUP_LIMIT)
+        .isRefused();
+  }
+
+  int openMax(QueueConfig config) {
+    return Math.min(rowsMax, config.getMaxOpen());
+  }
+
+  @Override
+  public void close() {
+    holding.close();
+  }
+}
