@@ -370,8 +370,8 @@ final class QueueLane {
     if (canServeReceives()) {
       lease(new Leasing(step, window), queue);
     }
-    QueueChange change = step.end();
     countMemory();
+    QueueChange change = step.end();
     for (RowRun run : change == null ? List.<RowRun>of() : change.getSteps(0).getRunsList()) {
       if (run.getState() == RowState.ROW_STATE_UNSPECIFIED) {
         window.drop(
