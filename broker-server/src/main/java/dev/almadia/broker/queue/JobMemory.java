@@ -25,10 +25,6 @@ final class JobMemory implements AutoCloseable {
   private static final int LEADER_ROW_BYTES = 220;
   private static final int KEY_BYTES = 220;
 
-  /** A lane with the rows that it may always have. */
-  static final int SMALL_LANE_BYTES =
-      STATE_BYTES + LANE_BYTES + OPEN_MIN * (ROW_BYTES + LEADER_ROW_BYTES);
-
   private final MemoryBounds memory;
   private final FairShares.Holding holding;
   private String owner = FairShares.NOBODY;

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
-import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.cluster.LaneLimit;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.QueueErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
-import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.StoredQueue;
 import dev.almadia.internal.v1.StoredQueueGroup;
@@ -44,13 +43,29 @@ final class QueueShares {
     this.rights = new QueueRights(broker);
     broker
         .memory()
-        .watch("queue groups", "delete unused ones with 'almadia queues delete'", this::usage);
+        .watch(
+            "queue groups",
+            "delete unused ones with 'almadia queues delete'",
+            () -> usage(QueueImage.GROUPS_MAX, group -> 1));
+    broker
+        .memory()
+        .watch(
+            LaneLimit.RESOURCE,
+            LaneLimit.REMEDY,
+            () ->
+                usage(
+                    LaneLimit.of(broker.memory(), broker.image()),
+                    group -> LaneLimit.lanesOf(broker.image(), group)));
   }
 
-  private FairShares.Usage usage() {
-    FairShares groups = new FairShares(QueueImage.GROUPS_MAX);
-    broker.image().queueGroups().values().forEach(group -> groups.add(group.getOwner(), 1));
-    return groups.usage();
+  private FairShares.Usage usage(long limit, ToLongFunction<StoredQueueGroup> size) {
+    FairShares shares = new FairShares(limit);
+    broker
+        .image()
+        .queueGroups()
+        .values()
+        .forEach(group -> shares.add(group.getOwner(), size.applyAsLong(group)));
+    return shares.usage();
   }
 
   /**
@@ -59,7 +74,8 @@ final class QueueShares {
   synchronized void reserve(Object call, StoredQueueGroup next, Caller caller) {
     proposed.remove(call);
     MetadataImage image = broker.image();
-    checkLanes(image, next);
+    Count lanes = count(image, next, group -> LaneLimit.lanesOf(image, group));
+    check(next, lanes, LaneLimit.of(broker.memory(), image), LaneLimit.RESOURCE, LaneLimit.REMEDY);
     Caller client = rights.clientOf(caller);
     if (client.kind() != Caller.Kind.ANONYMOUS) {
       check(
@@ -102,30 +118,6 @@ final class QueueShares {
         QueueImage.OPEN_MAX,
         "open records" + where,
         "lower max_open of this or another queue group");
-  }
-
-  /** A lane that exists is never refused its first rows, so the number of lanes is bounded here. */
-  private void checkLanes(MetadataImage image, StoredQueueGroup next) {
-    Count lanes = count(image, next, group -> lanesOf(image, group));
-    long limit =
-        broker.memory().of(Bound.JOBS).limit()
-            / JobMemory.SMALL_LANE_BYTES
-            * image.brokers().size();
-    check(
-        next,
-        lanes,
-        limit,
-        "partitions of all queues",
-        "delete unused queues, or raise " + Bound.JOBS.setting().key());
-  }
-
-  private static long lanesOf(MetadataImage image, StoredQueueGroup group) {
-    long lanes = 0;
-    for (StoredQueue queue : group.getQueuesList()) {
-      TopicImage topic = image.topic(queue.getTopic());
-      lanes += topic == null ? 0 : topic.partitions().size();
-    }
-    return lanes;
   }
 
   private Count count(

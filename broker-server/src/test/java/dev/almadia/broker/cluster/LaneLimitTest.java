@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.core.Images;
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.internal.v1.AddPartitions;
+import dev.almadia.internal.v1.MetadataCommand;
+import org.junit.jupiter.api.Test;
+
+class LaneLimitTest {
+  @Test
+  void aTopicGrowsOnlyAsFarAsTheLanesOfItsQueuesFit() {
+    MetadataImage image = Images.with(Images.brokers(1), "t", 1, 1);
+    assertThat(fits(image, 5_000)).isTrue();
+
+    for (int i = 0; i < 10; i++) {
+      MetadataCommand.Builder put = MetadataCommand.newBuilder();
+      put.getPutQueueGroupBuilder()
+          .setGroup("g" + i)
+          .addQueuesBuilder()
+          .setTopic("t")
+          .setTopicId(image.topic("t").topicId());
+      image = Images.apply(image, put.build());
+    }
+
+    assertThat(fits(image, 500)).isTrue();
+    assertThat(fits(image, 5_000)).isFalse();
+  }
+
+  private static boolean fits(MetadataImage image, int added) {
+    AddPartitions.Builder growth = AddPartitions.newBuilder().setTopic("t");
+    for (int i = 0; i < added; i++) {
+      growth.addAssignmentsBuilder();
+    }
+    return !LaneLimit.check(MemoryBounds.detached(), image, growth.build()).isRefused();
+  }
+}
