@@ -17,6 +17,7 @@ import dev.almadia.broker.partition.core.repair.EntryCopies;
 import dev.almadia.broker.partition.segment.SegmentLosses;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.FindDamageRequest;
@@ -85,7 +86,7 @@ public final class BatchLosses {
     return Async.ifAccepted(
             Features.checkBeforeForwarding(Feature.LOST_BATCHES, context.image()),
             ok -> context.metadataBarrier(deadline))
-        .thenCompose(current -> new Run(request, context.image(), deadline).start());
+        .thenCompose(current -> new Run(request, context.image(), deadline).start(call));
   }
 
   private final class Run {
@@ -112,12 +113,18 @@ public final class BatchLosses {
       this.members = LossPlanner.members(image, found, context::isReachable);
     }
 
-    CompletableFuture<GiveUpBatchesResponse> start() {
+    CompletableFuture<GiveUpBatchesResponse> start(CallContext call) {
       return askAll(
               LossServiceGrpc.getFindDamageMethod(),
               FindDamageRequest.newBuilder().setGroupId(raftGroupId).build(),
               local::find)
-          .thenCompose(found -> plan(found.values()).thenCompose(plan -> finish(plan, found)));
+          .thenCompose(
+              found ->
+                  plan(found.values())
+                      .thenCompose(
+                          plan ->
+                              Async.ifAccepted(
+                                  CallRights.check(call.context()), ok -> finish(plan, found))));
     }
 
     private CompletableFuture<LossPlan> plan(Collection<FindDamageResponse> found) {

@@ -20,6 +20,7 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.log.LastEntries;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -112,6 +113,7 @@ final class UnsafeRecovery {
         .forEach(broker -> linked.put(broker, context.linkedDisk(broker)));
     LostDisks unasked = new LostDisks(image, named, linked, Map.of());
     unasked.checkNamed().require();
+    Context client = Context.current();
     CallContext call = CallContext.current().ofSession().in(Context.ROOT);
     int bytesMax = GrpcServers.SEND_BYTES_MAX;
     // The timer leaves the gRPC context of a forwarded call: these questions are this broker's own.
@@ -125,7 +127,9 @@ final class UnsafeRecovery {
                 request.getValidateOnly()
                     ? preview(plan)
                         .thenApply(shown -> RecoveryPages.ofPlan(request, shown, bytesMax))
-                    : runOrForward(request, plan, call, bytesMax));
+                    : Async.ifAccepted(
+                        CallRights.check(client),
+                        ok -> runOrForward(request, plan, call, bytesMax)));
   }
 
   /**

@@ -184,7 +184,15 @@ class AclRulesTest {
 
     assertThat(open)
         .containsExactlyInAnyOrder(
-            "ChangeAcls", "ListAcls", "SetPassword", "SetQuota", "DeleteQuota", "ListQuotas");
+            "ChangeAcls",
+            "ListAcls",
+            "SetPassword",
+            "SetQuota",
+            "DeleteQuota",
+            "ListQuotas",
+            "ResetOffsets",
+            "ResetQueue",
+            "RemoveMember");
     assertThat(Actions.calls())
         .filteredOn(call -> !call.startsWith(Actions.KAFKA) && !call.equals(Actions.GROW_TOPIC))
         .isSubsetOf(Protos.publicRpcs().stream().map(rpc -> rpc.getName()).toList());
