@@ -13,6 +13,7 @@ import dev.almadia.broker.partition.core.producer.ProducerStamps;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.Verdict;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.core.recordid.DedupSetting;
 import dev.almadia.broker.partition.core.recordid.IdVerdict;
 import dev.almadia.broker.partition.core.recordid.Originals;
@@ -193,6 +194,21 @@ final class AppendValidator {
       decision = Decision.refuse(recordIdLimit(full));
     }
     return false;
+  }
+
+  /**
+   * The heap that the validated write would add, with that of a Kafka transaction that it opens.
+   */
+  PartitionMemory.Growth growth(Proposal.Place at, PartitionMachine partition, long kafkaBytes) {
+    ProducerWrite write = part.conditions().producer();
+    TransactionHandle staged = part.conditions().transaction();
+    RecordIds ids = isSkipped() ? RecordIds.NONE : batch().ids();
+    return new PartitionMemory.Growth(
+        write == null ? 0 : partition.producers().growthBytes(write.producerId()),
+        partition
+            .recordIds()
+            .growthBytes(ids, partition.pendingStaging().recordIds(), idLimits(at)),
+        staged == null ? kafkaBytes : partition.staged().growthBytes(staged, ids.size()));
   }
 
   /** The records to append, without leading duplicates. */

@@ -25,6 +25,7 @@ import dev.almadia.broker.partition.core.retention.LogGrowth;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.partition.core.transaction.PendingStaging;
 import dev.almadia.broker.partition.core.transaction.Receipt;
+import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.core.Router;
@@ -57,6 +58,8 @@ final class BatchProposal implements PartitionProposal {
   private final Router router;
   private final ProduceMeters meters;
   private final Append part;
+  private final PartitionMemory memory;
+  private final MemoryPressure pressure;
   private final MirrorOrigin origin;
   private final long raftGroupId;
 
@@ -68,13 +71,16 @@ final class BatchProposal implements PartitionProposal {
   private long appendTimeMs;
   private Runnable unregister = () -> {};
   private Runnable uncountBytes = () -> {};
+  private Runnable unreserve = () -> {};
   private long term;
 
   private final int abortedMax;
   private boolean isPostponed;
   private Decision<Ok> admitted = Decision.ok();
 
-  BatchProposal(LocalPartitions shared, long raftGroupId, Append part) {
+  BatchProposal(LocalPartitions shared, long raftGroupId, Append part, PartitionMemory memory) {
+    this.memory = memory;
+    this.pressure = shared.pressure;
     this.broker = shared.broker;
     this.router = shared.parts.router();
     this.meters = shared.meters;
@@ -129,10 +135,8 @@ final class BatchProposal implements PartitionProposal {
     }
     KafkaAdmission kafka = KafkaAdmission.of(machine, part.conditions());
     isPostponed = kafka != null && kafka.isLocked();
-    if (isPostponed
-        || !validator.mayAppend(place, machine)
-        || (kafka != null && !admits(kafka, machine))) {
-      return validator.isSkipped() ? skipped(place) : null;
+    if (isPostponed || !validator.mayAppend(place, machine) || !admits(kafka, place, machine)) {
+      return validator.isSkipped() && maybeReserve(place, machine, 0) ? skipped(place) : null;
     }
     ProducedBatch batch = validator.batch();
     TransactionHandle transaction = part.conditions().transaction();
@@ -172,15 +176,45 @@ final class BatchProposal implements PartitionProposal {
         payload);
   }
 
-  private boolean admits(KafkaAdmission kafka, PartitionMachine machine) {
+  private boolean admits(@Nullable KafkaAdmission kafka, Place place, PartitionMachine machine) {
+    if (kafka == null) {
+      return maybeReserve(place, machine, 0);
+    }
     if (kafka.needsConfirmation()) {
       // The question need not wait for earlier entries.
       outcome.complete(new AppendOutcome.NeedsConfirmation(machine.staged().appliedIndex()));
       return false;
     }
     admitted = kafka.check(abortedMax);
-    if (!admitted.isRefused()) {
+    if (!admitted.isRefused() && maybeReserve(place, machine, kafka.growthBytes())) {
       unregister = kafka.lock();
+    }
+    return !admitted.isRefused();
+  }
+
+  /** Reserves the heap that the entry will add, or refuses the write. */
+  private boolean maybeReserve(Place place, PartitionMachine machine, long kafkaBytes) {
+    PartitionMemory.Growth growth = validator.growth(place, machine, kafkaBytes);
+    Decision<Runnable> room = memory.admit(part.principal(), growth);
+    ProducerWrite write = part.conditions().producer();
+    boolean isKafka = part.batch().form() == RecordForm.KAFKA;
+    boolean overtakes =
+        isKafka
+            && write != null
+            && !machine.producers().has(write.producerId())
+            && pressure.overtakes(raftGroupId, write, room.isRefused());
+    if (room.isRefused()) {
+      admitted =
+          Decision.refuse(
+              isKafka ? TransactionErrors.kafkaRetriable(room.error().message()) : room.error());
+    } else if (overtakes) {
+      room.value().run();
+      admitted =
+          Decision.refuse(
+              TransactionErrors.kafkaRetriable(
+                  "An earlier batch found no memory; send that one again first"));
+    } else {
+      unreserve = room.value();
     }
     return !admitted.isRefused();
   }
@@ -217,6 +251,7 @@ final class BatchProposal implements PartitionProposal {
 
   @Override
   public void onCommitted(long index, long committedTerm) {
+    unreserve.run();
     if (validator.isSkipped()) {
       meters.duplicates(part.batch().count());
       Originals originals = validator.originals();
@@ -323,6 +358,7 @@ final class BatchProposal implements PartitionProposal {
   @Override
   public void onFailed(ProposalFailure failure) {
     unregister.run();
+    unreserve.run();
     uncountBytes.run();
     validator.failed(failure);
     fail(failure);

@@ -7,6 +7,7 @@ import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.record.TransactionFields;
+import dev.almadia.broker.partition.core.transaction.KafkaTransactionTable;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.internal.v1.KafkaTransactionSender;
 import dev.almadia.internal.v1.OpenKafkaTransaction;
@@ -100,6 +101,13 @@ final class KafkaAdmission {
     List<String> subjects = sender != null && open == null ? List.of(producer) : List.of();
     Invariant.check(machine.pendingStaging().maybeLock(subjects), "a producer is locked twice");
     return () -> machine.pendingStaging().unlock(subjects);
+  }
+
+  /** The heap that the batch would add by opening its transaction. */
+  long growthBytes() {
+    return sender != null && open == null
+        ? KafkaTransactionTable.bytesOf(sender.getConfirmed())
+        : 0;
   }
 
   TransactionFields fields(long keptFrom) {

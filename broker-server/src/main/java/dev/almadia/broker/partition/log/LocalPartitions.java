@@ -49,6 +49,7 @@ public final class LocalPartitions {
   final Parts parts;
   final Limits limits;
   final ProduceMeters meters;
+  final MemoryPressure pressure;
   final UnfinishedEntries unfinished = new UnfinishedEntries(UNFINISHED_BYTES_MAX);
   private final ArrayPool arrays =
       new ArrayPool(Math.min(POOLED_BYTES_MAX, Runtime.getRuntime().maxMemory() / 16));
@@ -64,6 +65,7 @@ public final class LocalPartitions {
     this.broker = broker;
     this.parts = parts;
     this.limits = limits;
+    pressure = new MemoryPressure(broker);
     meters = new ProduceMeters(broker.meters());
     filterLane =
         new ReadPool(broker.brokerId(), task -> broker.readPool().executor().execute(task))
@@ -78,7 +80,12 @@ public final class LocalPartitions {
   /** Adds a replica, and returns the state machine to open its Raft group with. */
   public StateMachine open(long raftGroupId) {
     PartitionMachine machine = new PartitionMachine(parts.views(), parts.steadyTime());
-    open.put(raftGroupId, new Partition(this, raftGroupId, machine));
+    Partition partition = new Partition(this, raftGroupId, machine);
+    partition.memory().open(machine);
+    Partition replaced = open.put(raftGroupId, partition);
+    if (replaced != null) {
+      replaced.closed();
+    }
     return machine;
   }
 

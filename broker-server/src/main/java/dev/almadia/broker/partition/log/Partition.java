@@ -59,6 +59,9 @@ public final class Partition {
   /** A report waits this long for the object store. Its caller waits two seconds. */
   private static final long REFINE_MS = 1000;
 
+  /** Fewer aborted ranges are not worth a segment, even if memory is short. */
+  private static final int ROLLED_ABORTS_MIN = 32;
+
   final PartitionMachine machine;
   private final LocalPartitions shared;
   private final BrokerContext broker;
@@ -68,6 +71,7 @@ public final class Partition {
   private final LogTrims trims;
   private final PartitionSegments segments;
   private final KeyLookup keys;
+  private final PartitionMemory memory;
   private final PartitionQueues queues;
 
   Partition(LocalPartitions shared, long raftGroupId, PartitionMachine machine) {
@@ -80,6 +84,7 @@ public final class Partition {
     this.reader = new LogReader(shared, raftGroupId, machine, segments, unreadable);
     this.trims = new LogTrims(shared, raftGroupId, machine, segments, unreadable);
     this.queues = new PartitionQueues(shared, raftGroupId, machine.queues());
+    this.memory = new PartitionMemory(shared, raftGroupId);
     this.keys = new KeyLookup(this, reader, shared.segments());
   }
 
@@ -349,6 +354,10 @@ public final class Partition {
     return queues;
   }
 
+  public PartitionMemory memory() {
+    return memory;
+  }
+
   public PartitionSegments segments() {
     return segments;
   }
@@ -363,7 +372,9 @@ public final class Partition {
    * queues.
    */
   public boolean needsCut() {
-    return machine.kafka().aborted().size() >= shared.segments().limits().abortedMax() / 2
+    int aborted = machine.kafka().aborted().size();
+    return aborted >= shared.segments().limits().abortedMax() / 2
+        || (aborted >= ROLLED_ABORTS_MIN && memory.isShortOfTransactions())
         || hasManyQueueEntries();
   }
 
@@ -392,7 +403,7 @@ public final class Partition {
    * BatchProposal#draft}.
    */
   public CompletableFuture<AppendOutcome> append(Append append) {
-    BatchProposal proposal = new BatchProposal(shared, raftGroupId, append);
+    BatchProposal proposal = new BatchProposal(shared, raftGroupId, append, memory);
     broker.raft().propose(raftGroupId, proposal);
     return proposal.outcome;
   }
@@ -419,13 +430,14 @@ public final class Partition {
   /** Frees the memory of a replica that is closed. */
   void closed() {
     keys.forget();
+    memory.close();
   }
 
   /** Opens an epoch of a producer. An answer without content asks for another try. */
   public CompletableFuture<PartitionOpening> openProducer(
       String topic, int partition, OpenInPartitionsRequest request) {
     var proposal =
-        new ProducerEpochProposal(topic, partition, request, shared.limits.producersMax());
+        new ProducerEpochProposal(topic, partition, request, shared.limits.producersMax(), memory);
     broker.raft().propose(raftGroupId, proposal);
     return proposal.reply;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metrics.Metric;
@@ -198,10 +199,12 @@ public final class PartitionTransactions {
         partition,
         subjects,
         commit.getSerializedSize(),
-        (proposal, place, machine) -> draftCommit(commit, proposal, place, machine));
+        (proposal, place, machine) ->
+            draftCommit(shared.get(partition).memory(), commit, proposal, place, machine));
   }
 
   private Supplier<Decision<Committed>> draftCommit(
+      PartitionMemory memory,
       TransactionCommit commit,
       TransactionProposal<?> proposal,
       Proposal.Place place,
@@ -220,7 +223,8 @@ public final class PartitionTransactions {
               .checkRepeated(id, commit.getFingerprint())
               .map(ok -> new Committed(List.of(), nowMs));
     }
-    Decision<Decision.Ok> ready = outcomes.checkReady(commit);
+    Decision<Decision.Ok> ready =
+        outcomes.checkReady(commit).then(ok -> memory.checkEnd(machine.staged(), name));
     if (ready.isRefused()) {
       proposal.control(place, closeEntry(nowMs, List.of()));
       return () -> Decision.refuse(ready.error());
@@ -254,15 +258,24 @@ public final class PartitionTransactions {
 
   /** Moves the time of the transactions that the partition decides itself, and aborts these. */
   public CompletableFuture<Decision.Ok> close(long partition, List<String> abortIds) {
-    return propose(
-        partition,
-        abortIds,
-        closeEntry(0, abortIds).build().getSerializedSize(),
-        (proposal, place, machine) -> {
-          long nowMs = machine.staged().outcomes().leaderTimeMs(place.nowMs(), broker.nanoTime());
-          proposal.control(place, closeEntry(nowMs, abortIds));
-          return () -> Decision.Ok.OK;
-        });
+    PartitionMemory memory = shared.get(partition).memory();
+    return this.<Decision<Decision.Ok>>propose(
+            partition,
+            abortIds,
+            closeEntry(0, abortIds).build().getSerializedSize(),
+            (proposal, place, machine) -> {
+              long nowMs =
+                  machine.staged().outcomes().leaderTimeMs(place.nowMs(), broker.nanoTime());
+              Decision<Decision.Ok> room =
+                  abortIds.stream()
+                      .map(id -> memory.checkEnd(machine.staged(), id))
+                      .filter(Decision::isRefused)
+                      .findFirst()
+                      .orElse(Decision.ok());
+              proposal.control(place, closeEntry(nowMs, room.isRefused() ? List.of() : abortIds));
+              return () -> room;
+            })
+        .thenCompose(room -> Async.ifAccepted(room, CompletableFuture::completedFuture));
   }
 
   private static PartitionControl.Builder closeEntry(long timeMs, List<String> abortIds) {

@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.PartitionProducers;
@@ -30,16 +31,23 @@ final class ProducerEpochProposal implements PartitionProposal {
   private final int partition;
   private final OpenInPartitionsRequest request;
   private final int producersMax;
+  private final PartitionMemory memory;
   final CompletableFuture<PartitionOpening> reply = new CompletableFuture<>();
   private @Nullable PartitionProducers producers;
   private @Nullable BrokerError refusal;
   private long term;
+  private Runnable unreserve = () -> {};
 
   /** Rollback mark among the pending producer entries; -1 if nothing is pending. */
   private int pendingMark = -1;
 
   ProducerEpochProposal(
-      String topic, int partition, OpenInPartitionsRequest request, int producersMax) {
+      String topic,
+      int partition,
+      OpenInPartitionsRequest request,
+      int producersMax,
+      PartitionMemory memory) {
+    this.memory = memory;
     this.topic = topic;
     this.partition = partition;
     this.request = request;
@@ -69,6 +77,18 @@ final class ProducerEpochProposal implements PartitionProposal {
         known.validateOpening(
             term, opening.producerId(), opening.epoch(), opening.session(), producersMax);
     if (verdict instanceof Verdict.Append) {
+            long bytes = known.growthBytes(opening.producerId());
+      Decision<Runnable> room =
+          memory.admit(request.getPrincipal(), new PartitionMemory.Growth(bytes, 0, 0));
+      if (room.isRefused()) {
+        refusal =
+            room.error()
+                .with("producer_id", opening.producerId())
+                .with("topic", topic)
+                .with("partition", partition);
+        return null;
+      }
+      unreserve = room.value();
       pendingMark = known.opened(opening.producerId(), opening.epoch(), opening.session());
       return new EntryDraft(
           EntryKind.CONTROL, at.nextOffset(), at.lastMaxTimestampMs(), opening.encode());
@@ -81,6 +101,7 @@ final class ProducerEpochProposal implements PartitionProposal {
 
   @Override
   public void onCommitted(long index, long committedTerm) {
+    unreserve.run();
     respond();
   }
 
@@ -115,6 +136,7 @@ final class ProducerEpochProposal implements PartitionProposal {
 
   @Override
   public void onFailed(ProposalFailure failure) {
+    unreserve.run();
     boolean isRefused =
         switch (failure) {
           case NOT_LEADER, NOT_READY, OVERLOADED, FULL -> true;

@@ -121,6 +121,9 @@ public final class RetentionLoop implements AutoCloseable {
     @Override
     public void endTurn(List<GroupView> visited) {
       for (GroupView view : visited) {
+        if (isPartition(view)) {
+          partitions.get(view.groupId()).memory().turn(view);
+        }
         // A follower caches its first batch too, when it is asked for its size.
         if (!view.leads() && isPartition(view)) {
           logOf(view.groupId()).forget();

@@ -16,6 +16,10 @@ import dev.almadia.v1.ErrorReason;
 public final class GrowthSeals {
   private static final String STALE = "stale_generation";
 
+  /** The heap for one producer in one seal, beside its name. */
+  private static final int SEQUENCE_BYTES = 120;
+
+  private long heapBytes;
   private SealState state = SealState.getDefaultInstance();
 
   /**
@@ -84,6 +88,15 @@ public final class GrowthSeals {
 
   void restore(SealState restored) {
     state = restored;
+    heapBytes =
+        state.getSealsList().stream()
+            .flatMap(seal -> seal.getLastSequencesMap().keySet().stream())
+            .mapToLong(id -> SEQUENCE_BYTES + id.length())
+            .sum();
     newest = Math.max(newest, applied());
+  }
+
+  long heapBytes() {
+    return heapBytes;
   }
 }

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.NewerFields;
 import dev.almadia.broker.partition.core.retention.LogGrowth;
 import dev.almadia.internal.v1.KafkaTransactionTableState;
 import dev.almadia.internal.v1.MirrorState;
+import dev.almadia.internal.v1.PartitionMemoryState;
 import dev.almadia.internal.v1.QueueChange;
 import dev.almadia.internal.v1.SealState;
 import dev.almadia.internal.v1.SegmentListState;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param kafka the state of Kafka's transactions
  * @param queues the state of queues
  * @param mirror the state of its mirror
+ * @param memory the owners of the state, and what evictions have left
  * @param recordIdsStart position at which the record ids begin
  */
 @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
@@ -52,6 +54,7 @@ record PartitionCheckpoint(
     KafkaTransactionTableState kafka,
     QueueChange queues,
     MirrorState mirror,
+    PartitionMemoryState memory,
     int recordIdsStart) {
   private static final byte VERSION = 101;
   private static final byte VERSION_WITH_STAGING = 102;
@@ -64,6 +67,7 @@ record PartitionCheckpoint(
   private static final byte KAFKA = 5;
   private static final byte QUEUES = 6;
   private static final byte MIRROR = 7;
+  private static final byte MEMORY = 8;
   private static final byte RECORD_IDS = 127;
   private static final int HEAD_BYTES = 1 + 2 * Long.BYTES + Integer.BYTES;
 
@@ -75,9 +79,14 @@ record PartitionCheckpoint(
     byte[] kafka = machine.kafka().state().toByteArray();
     byte[] queues = machine.queues().state().toByteArray();
     byte[] mirror = machine.mirror().state().toByteArray();
+    byte[] memory = machine.memoryState().toByteArray();
     byte[] recordIds = machine.recordIds().checkpoint();
     SegmentListState segments = machine.segments().list().state();
-    if (segments.getVersion() > 0 || kafka.length > 0 || queues.length > 0 || mirror.length > 0) {
+    if (segments.getVersion() > 0
+        || kafka.length > 0
+        || queues.length > 0
+        || mirror.length > 0
+        || memory.length > 0) {
       return joinTagged(
           growth,
           Map.of(
@@ -95,6 +104,8 @@ record PartitionCheckpoint(
               queues,
               MIRROR,
               mirror,
+              MEMORY,
+              memory,
               RECORD_IDS,
               recordIds));
     }
@@ -154,6 +165,7 @@ record PartitionCheckpoint(
           KafkaTransactionTableState.getDefaultInstance(),
           QueueChange.getDefaultInstance(),
           MirrorState.getDefaultInstance(),
+          PartitionMemoryState.getDefaultInstance(),
           0);
     }
     if (state[0] > VERSION_WITH_TAGS) {
@@ -180,6 +192,7 @@ record PartitionCheckpoint(
               known(KafkaTransactionTableState.parseFrom(sections.getOrDefault(KAFKA, none))),
               known(QueueChange.parseFrom(sections.getOrDefault(QUEUES, none))),
               known(MirrorState.parseFrom(sections.getOrDefault(MIRROR, none))),
+              known(PartitionMemoryState.parseFrom(sections.getOrDefault(MEMORY, none))),
               in.position());
     } catch (InvalidProtocolBufferException e) {
       return null;
@@ -196,7 +209,7 @@ record PartitionCheckpoint(
       if (tag == RECORD_IDS) {
         return in.remaining() >= Integer.BYTES && in.getInt() == in.remaining();
       }
-      if (tag < PRODUCERS || tag > MIRROR) {
+      if (tag < PRODUCERS || tag > MEMORY) {
         throw new NewerVersionException("the state of a partition with section " + tag);
       }
       byte[] section = section(in);

@@ -20,10 +20,13 @@ import dev.almadia.internal.v1.KafkaMarker;
 import dev.almadia.internal.v1.MirrorStamp;
 import dev.almadia.internal.v1.MirrorState;
 import dev.almadia.internal.v1.PartitionControl;
+import dev.almadia.internal.v1.PartitionMemoryState;
 import dev.almadia.internal.v1.QueueStep;
 import dev.almadia.internal.v1.Release;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentChange;
+import dev.almadia.internal.v1.StateEviction;
+import dev.almadia.internal.v1.StateOwners;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.NewerVersionException;
@@ -51,6 +54,8 @@ public final class PartitionMachine implements StateMachine {
   private final QueueTable queues = new QueueTable();
   private final MirrorTable mirror = new MirrorTable();
   private final LogGrowth growth;
+  private StateOwners owners = StateOwners.getDefaultInstance();
+  private Runnable memoryListener = () -> {};
 
   // Written by the shard thread, read by whoever counts.
   private volatile int producerCount;
@@ -70,6 +75,34 @@ public final class PartitionMachine implements StateMachine {
   public PartitionMachine(Consumer<GroupView> views, BooleanSupplier steadyTime) {
     this.views = views;
     this.growth = new LogGrowth(steadyTime);
+  }
+
+  /** The listener runs whenever the owners or their bytes may have changed. */
+  public void onMemoryChange(Runnable listener) {
+    memoryListener = listener;
+  }
+
+  public StateOwners owners() {
+    return owners;
+  }
+
+  /** The heap of producers and record ids. */
+  public long producerBytes() {
+    return producers.table().heapBytes()
+        + seals.heapBytes()
+        + recordIds.heapBytes(staged.recordIds());
+  }
+
+  /** The heap of both kinds of transactions. */
+  public long transactionBytes() {
+    return staged.heapBytes() + kafka.heapBytes();
+  }
+
+  PartitionMemoryState memoryState() {
+    var state =
+        PartitionMemoryState.newBuilder()
+            .setEvictedTransients(producers.table().evictedTransients());
+    return (owners.getSerializedSize() == 0 ? state : state.setOwners(owners)).build();
   }
 
   /** The producers; shard thread only. */
@@ -175,13 +208,16 @@ public final class PartitionMachine implements StateMachine {
     queues.reached(entry.index(), entry.nextOffset());
     if (entry.kind() == EntryKind.CONTROL) {
       applyControl(entry, controlOf(entry));
+      memoryListener.run();
     } else if (entry.kind() == EntryKind.STAGED) {
       staged.stage(entry);
+      memoryListener.run();
     } else if (entry.kind() == EntryKind.DATA) {
       StoredBatches.Marks marks = StoredBatches.marks(entry.payload());
       growth.applied(marks, entry.payload().length);
       if (marks.stamped()) {
         applyStamps(entry);
+        memoryListener.run();
       }
       loggedBytes = growth.appliedBytes();
     } else if (entry.kind() == EntryKind.LOST) {
@@ -216,6 +252,8 @@ public final class PartitionMachine implements StateMachine {
       }
       case SEGMENTS -> applyChange(PartitionCheckpoint.known(control.getSegments()), entry);
       case MIRROR -> applyMirror(control.getMirror());
+      case OWNERS -> owners = PartitionCheckpoint.known(control.getOwners());
+      case EVICTION -> evict(PartitionCheckpoint.known(control.getEviction()));
       case CLOSE -> staged.close(control.getClose());
       case RELEASE -> {
         staged.release(control.getRelease());
@@ -251,6 +289,21 @@ public final class PartitionMachine implements StateMachine {
       return control;
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("not a control entry: " + e.getMessage(), e);
+    }
+  }
+
+  private void evict(StateEviction eviction) {
+    producers.table().evict(eviction);
+    producerCount = producers.size();
+    if (eviction.getIdsExpiredMs() > 0) {
+      recordIds.evict(eviction.getIdsExpiredMs());
+      recordIdCount = recordIds.size();
+    }
+    if (eviction.getOutcomesTimeMs() > 0) {
+      staged.evictOutcomes(eviction.getOutcomesTimeMs());
+    }
+    if (eviction.getMarkers()) {
+      kafka.markers().evict();
     }
   }
 
@@ -339,13 +392,15 @@ public final class PartitionMachine implements StateMachine {
     queues.restore(parts.queues());
     mirror.apply(parts.mirror());
     appliedEnd = 0;
-    producers.restore(parts.producers());
+    owners = parts.memory().getOwners();
+    producers.restore(parts.producers(), parts.memory().getEvictedTransients());
     staged.restore(parts.staging());
     recordIds.restore(state, parts.recordIdsStart());
     growth.restore(parts.timeMs(), parts.logBytes());
     loggedBytes = growth.appliedBytes();
     producerCount = producers.size();
     recordIdCount = recordIds.size();
+    memoryListener.run();
   }
 
   @Override

@@ -21,6 +21,12 @@ import org.jspecify.annotations.Nullable;
  * are applied.
  */
 public final class PartitionProducers {
+  /**
+   * So many runs and spans count for a producer from its start, because its writes are never
+   * refused. Any more can be evicted. A Kafka producer resends at most five batches.
+   */
+  public static final int RUNS_RESERVED = 5;
+
   /** A pending entry, with the producer's previous pending state; null if it had none. */
   private record Pending(String producerId, @Nullable PendingState before) {}
 
@@ -41,6 +47,8 @@ public final class PartitionProducers {
 
   /** Term of all pending entries; 0 after they were cleared. */
   private long term;
+
+  private long openings;
 
   public PartitionProducers() {
     this(FrozenLimits.TRANSIENT_PRODUCERS_MAX, producerId -> false);
@@ -182,6 +190,7 @@ public final class PartitionProducers {
   public void applyOpening(long entryTerm, String producerId, long epoch, long session) {
     boolean wasNew = isNewLasting(producerId);
     table.open(producerId, epoch, session);
+    openings += ProducerTable.isTransient(producerId) ? 1 : 0;
     applied(entryTerm, producerId, wasNew);
   }
 
@@ -231,6 +240,38 @@ public final class PartitionProducers {
     return table.size();
   }
 
+  /** The heap that a write or opening of this producer would add. Call it after the validation. */
+  public long growthBytes(String producerId) {
+    return pendingStates.containsKey(producerId) ? 0 : table.growthBytes(producerId);
+  }
+
+  /** How many openings of transient producers this instance has applied. */
+  public long openings() {
+    return openings;
+  }
+
+  /**
+   * The producers that may be evicted, and have stored nothing after this time.
+   *
+   * @param oldOpenings {@link #openings} at that time. An opening has no time, so each later one
+   *     spares one of the last transient producers.
+   */
+  public List<String> idle(long untilMs, long oldOpenings) {
+    return table
+        .idle(untilMs, openings - oldOpenings)
+        .filter(id -> !pendingStates.containsKey(id))
+        .toList();
+  }
+
+  /** Whether a producer has more runs or spans than {@link #RUNS_RESERVED}. */
+  public boolean hasSpareRuns() {
+    return table.hasSpareRuns();
+  }
+
+  ProducerTable table() {
+    return table;
+  }
+
   public byte[] checkpoint() {
     return table.encode();
   }
@@ -242,7 +283,11 @@ public final class PartitionProducers {
 
   /** Replaces the state with a {@link #checkpoint}. */
   public void restore(byte[] state) {
+    restore(state, false);
+  }
+
+  void restore(byte[] state, boolean evictedTransients) {
     clearPending();
-    table.replace(ProducerTableCodec.decode(state));
+    table.replace(ProducerTableCodec.decode(state), evictedTransients);
   }
 }

@@ -34,7 +34,7 @@ public final class ProducerErrors {
               ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_EPOCH,
               producer
                   + (ProducerTable.isTransient(id) && state.epoch() == 0
-                      ? "was evicted by newer transient producers, or never opened; open it again"
+                      ? "was evicted by newer transient producers or for lack of memory, or never opened; open it again"
                       : "has epoch " + state.epoch() + "; open it first"),
               write,
               state);

@@ -184,4 +184,17 @@ public record ProducerState(
     }
     return -1;
   }
+
+  /** The state with only so many of the newest runs and spans. */
+  ProducerState shortened(int kept) {
+    return new ProducerState(
+        epoch,
+        session,
+        numbering,
+        lastSequence,
+        lastOffset,
+        lastAppendMs,
+        newest(runs, kept),
+        newest(complete, kept));
+  }
 }

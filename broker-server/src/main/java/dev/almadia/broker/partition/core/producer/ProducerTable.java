@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.core.producer;
 
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.internal.v1.StateEviction;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * replicas would diverge.
  */
 final class ProducerTable {
+  private static final int PRODUCER_BYTES = 200;
+  private static final int RUN_BYTES = 64;
+  private static final int SPAN_BYTES = 36;
+
   private final int transientMax;
 
   /** Non-transient producers by id; never removed. */
@@ -39,6 +45,11 @@ final class ProducerTable {
 
   /** Tells the Kafka producers that have an open transaction. They are not evicted. */
   private final LongPredicate isOpen;
+
+  /** Whether a transient producer was evicted although the table had room. */
+  private boolean evictedTransients;
+
+  private long heapBytes;
 
   /**
    * An empty one.
@@ -75,7 +86,9 @@ final class ProducerTable {
 
   /** Whether this is a transient producer that may have been evicted. A full table stays full. */
   boolean mayHaveEvictedTransient(String producerId) {
-    return isTransient(producerId) && !has(producerId) && transients.size() >= transientMax;
+    return isTransient(producerId)
+        && !has(producerId)
+        && (evictedTransients || transients.size() >= transientMax);
   }
 
   /** The last sequence of each producer that lets the broker route, sorted by id. */
@@ -142,34 +155,119 @@ final class ProducerTable {
 
   private void put(String producerId, ProducerState state) {
     if (isLasting(producerId)) {
-      lasting.put(producerId, state);
+      heapBytes += bytesOf(producerId, state) - bytesOf(producerId, lasting.put(producerId, state));
       return;
     }
     Map<String, ProducerState> kind = kindOf(producerId);
-    boolean isNew = kind.remove(producerId) == null;
+    ProducerState before = kind.remove(producerId);
+    heapBytes += bytesOf(producerId, state) - bytesOf(producerId, before);
     for (Iterator<String> oldest = kind.keySet().iterator();
-        isNew && kind.size() >= transientMax && oldest.hasNext(); ) {
+        before == null && kind.size() >= transientMax && oldest.hasNext(); ) {
       String name = oldest.next();
-      if (!KafkaProducers.isKafka(name)) {
+      if (mayEvict(name)) {
+        noteEviction(name);
         oldest.remove();
-      } else if (!isOpen.test(KafkaProducers.numberOf(name))) {
-        oldest.remove();
-        kafkaEvictedMax = Math.max(kafkaEvictedMax, KafkaProducers.numberOf(name));
       }
     }
     kind.put(producerId, state);
   }
 
+  private boolean mayEvict(String producerId) {
+    return KafkaProducers.isKafka(producerId)
+        ? !isOpen.test(KafkaProducers.numberOf(producerId))
+        : isTransient(producerId);
+  }
+
+  private void noteEviction(String producerId) {
+    heapBytes -= bytesOf(producerId, state(producerId));
+    if (KafkaProducers.isKafka(producerId)) {
+      kafkaEvictedMax = Math.max(kafkaEvictedMax, KafkaProducers.numberOf(producerId));
+    }
+  }
+
+  void evict(StateEviction eviction) {
+    for (String producerId : eviction.getProducerIdsList()) {
+      if (has(producerId) && mayEvict(producerId)) {
+        noteEviction(producerId);
+        kindOf(producerId).remove(producerId);
+        evictedTransients |= isTransient(producerId);
+      }
+    }
+    if (eviction.getRunsKept() > 0) {
+      kinds()
+          .forEach(kind -> kind.replaceAll((id, state) -> state.shortened(eviction.getRunsKept())));
+    }
+    // A hash table never shrinks by itself.
+    transients = new LinkedHashMap<>(transients);
+    kafka = new LinkedHashMap<>(kafka);
+    recount();
+  }
+
+  /** See {@link PartitionProducers#idle}. */
+  Stream<String> idle(long untilMs, long recentOpenings) {
+    Predicate<String> isIdle = id -> state(id).lastAppendMs() <= untilMs && mayEvict(id);
+    List<String> silent = transients.keySet().stream().filter(isIdle).toList();
+    return Stream.concat(
+        silent.stream().limit(Math.max(0, silent.size() - recentOpenings)),
+        kafka.keySet().stream().filter(isIdle));
+  }
+
+  boolean hasSpareRuns() {
+    return kinds().stream()
+        .flatMap(kind -> kind.values().stream())
+        .anyMatch(
+            state ->
+                Math.max(state.runs().size(), state.complete().size())
+                    > PartitionProducers.RUNS_RESERVED);
+  }
+
+  boolean evictedTransients() {
+    return evictedTransients;
+  }
+
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  /** The heap that a producer would add. In a full table it replaces another. */
+  long growthBytes(String producerId) {
+    return has(producerId) || (!isLasting(producerId) && kindOf(producerId).size() >= transientMax)
+        ? 0
+        : bytesOf(producerId, ProducerState.NEW);
+  }
+
+  private static long bytesOf(String producerId, @Nullable ProducerState state) {
+    if (state == null) {
+      return 0;
+    }
+    int reserved = PartitionProducers.RUNS_RESERVED;
+    boolean mayHaveSpans = state.numbering() != ProducerState.Numbering.NAMED;
+    return (long) PRODUCER_BYTES
+        + producerId.length()
+        + (long) RUN_BYTES * Math.max(reserved, state.runs().size())
+        + (mayHaveSpans ? (long) SPAN_BYTES * Math.max(reserved, state.complete().size()) : 0);
+  }
+
+  private void recount() {
+    heapBytes = 0;
+    kinds().forEach(kind -> kind.forEach((id, state) -> heapBytes += bytesOf(id, state)));
+  }
+
+  private List<Map<String, ProducerState>> kinds() {
+    return List.of(lasting, transients, kafka);
+  }
+
   byte[] encode() {
-    return ProducerTableCodec.encode(
-        new ProducerTableCodec.Table(List.of(lasting, transients, kafka), kafkaEvictedMax));
+    return ProducerTableCodec.encode(new ProducerTableCodec.Table(kinds(), kafkaEvictedMax));
   }
 
   /** Takes a table that was decoded; null for an empty one. */
-  void replace(ProducerTableCodec.@Nullable Table decoded) {
+  void replace(ProducerTableCodec.@Nullable Table decoded, boolean hasEvictedTransients) {
     lasting = decoded == null ? new TreeMap<>() : new TreeMap<>(decoded.kinds().get(0));
     transients = decoded == null ? new LinkedHashMap<>() : decoded.kinds().get(1);
     kafka = decoded == null ? new LinkedHashMap<>() : decoded.kinds().get(2);
     kafkaEvictedMax = decoded == null ? -1 : decoded.kafkaEvictedMax();
+    evictedTransients = hasEvictedTransients;
+    recount();
   }
 }

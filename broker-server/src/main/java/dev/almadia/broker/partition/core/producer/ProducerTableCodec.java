@@ -42,11 +42,11 @@ final class ProducerTableCodec {
   record Table(List<Map<String, ProducerState>> kinds, long kafkaEvictedMax) {}
 
   static byte[] encode(Table table) {
-    if (table.kinds().stream().allMatch(Map::isEmpty)) {
+    boolean hasKafka = !table.kinds().get(2).isEmpty() || table.kafkaEvictedMax() >= 0;
+    if (!hasKafka && table.kinds().stream().allMatch(Map::isEmpty)) {
       return new byte[0];
     }
     WireWriter out = new WireWriter(FIRST_BYTES);
-    boolean hasKafka = !table.kinds().get(2).isEmpty();
     out.varint(hasKafka ? VERSION_WITH_KAFKA : VERSION);
     for (Map<String, ProducerState> kind : table.kinds().subList(0, hasKafka ? 3 : 2)) {
       out.varint(kind.size());

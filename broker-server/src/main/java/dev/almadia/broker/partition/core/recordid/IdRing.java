@@ -14,6 +14,7 @@ final class IdRing {
   static final int NONE = -1;
 
   private static final int CELLS_MIN = 16;
+  private static final long CELL_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
 
   /**
    * The ring shrinks when only 1/SHRINK_FACTOR is used, so that a burst does not hold memory
@@ -34,6 +35,25 @@ final class IdRing {
 
   int size() {
     return size;
+  }
+
+  /** The heap that the ring takes once it has room for so many ids. */
+  long bytesFor(int ids) {
+    return CELL_BYTES * (ids <= highs.length ? highs.length : cellsFor(ids));
+  }
+
+  private static int cellsFor(int ids) {
+    return Math.max(CELLS_MIN, Integer.highestOneBit(2 * ids - 1));
+  }
+
+  boolean canShrink() {
+    return cellsFor(size) < highs.length;
+  }
+
+  void shrink() {
+    if (canShrink()) {
+      resize(cellsFor(size));
+    }
   }
 
   int cell(int fromOldest) {

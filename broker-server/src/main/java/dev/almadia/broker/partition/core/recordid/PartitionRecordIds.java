@@ -69,12 +69,7 @@ public final class PartitionRecordIds {
     if (!ids.isRead()) {
       return new IdVerdict.Unread();
     }
-    // Ids from this time or earlier have expired.
-    long expiredMs =
-        LogGrowth.timeAfter(timeMs(), limits.nowMs())
-            - setting.windowMs()
-            - pendingSkippedMs
-            - skippedMs(ids, limits);
+    long expiredMs = expiredMs(ids, limits);
     if (batch.isDeduplicated()) {
       Originals originals = originals(batch, expiredMs);
       if (originals != null) {
@@ -89,6 +84,47 @@ public final class PartitionRecordIds {
       }
     }
     return new IdVerdict.Append();
+  }
+
+  /** Ids from this time or earlier have expired when the batch is appended. */
+  private long expiredMs(RecordIds ids, Limits limits) {
+    return LogGrowth.timeAfter(timeMs(), limits.nowMs())
+        - setting().newest(limits.setting()).windowMs()
+        - pendingSkippedMs
+        - skippedMs(ids, limits);
+  }
+
+  /**
+   * The heap that a validated batch would add. Ids that take the place of expired ones add none.
+   */
+  public long growthBytes(RecordIds ids, int stagedIds, Limits limits) {
+    if (ids.size() == 0 || !setting().newest(limits.setting()).isOn()) {
+      return 0;
+    }
+    IdRing ring = index.ring();
+    int held = ring.size() - ring.countUpTo(expiredMs(ids, limits)) + pendingIds.size() + stagedIds;
+    return ring.bytesFor(held + ids.size()) - ring.bytesFor(held);
+  }
+
+  /** The heap of the applied ids, with room for the staged ones, whose release is never refused. */
+  public long heapBytes(int stagedIds) {
+    return index.ring().bytesFor(size() + stagedIds);
+  }
+
+  /** The time for {@link #evict}; 0 if that would free nothing. */
+  public long evictableMs(Limits limits) {
+    DedupSetting setting = setting().newest(limits.setting());
+    long expiredMs =
+        setting.isOn()
+            ? Math.max(1, Math.min(limits.nowMs(), limits.agingMs()) - setting.windowMs())
+            : Long.MAX_VALUE;
+    return index.ring().canShrink() || index.ring().countUpTo(expiredMs) > 0 ? expiredMs : 0;
+  }
+
+  /** Drops the ids of this time or earlier. Otherwise only a write drops them. */
+  public void evict(long expiredMs) {
+    index.ring().dropOldest(index.ring().countUpTo(expiredMs));
+    index.ring().shrink();
   }
 
   /**

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * aborted. Shard thread only, except where a method says otherwise.
  */
 public final class KafkaTransactionTable {
+  private static final long OPEN_BYTES = 440;
+  private static final long ABORTED_BYTES = 96;
+
   /** By producer id, in the order of their first offsets. */
   private final Map<Long, OpenKafkaTransaction> open = new LinkedHashMap<>();
 
@@ -32,6 +35,7 @@ public final class KafkaTransactionTable {
 
   private RecentMarkers markers = new RecentMarkers(RecentMarkersState.getDefaultInstance());
   private long lastIndex;
+  private long openBytes;
 
   /** An entry was given up, so a transaction may lack its first batch or its marker. */
   private boolean hasGaps;
@@ -70,7 +74,7 @@ public final class KafkaTransactionTable {
           !before.getId().isEmpty(),
           "the batch at offset {} has no open transaction",
           batch.firstOffset());
-      beginTimesMs.add(beginMsOf(before));
+      count(before);
     }
     open.put(
         producerId,
@@ -101,7 +105,7 @@ public final class KafkaTransactionTable {
               .setFirstOffset(batch.firstOffset())
               .build();
       open.put(first.producerId(), found);
-      beginTimesMs.add(beginMsOf(found));
+      count(found);
     }
   }
 
@@ -114,7 +118,7 @@ public final class KafkaTransactionTable {
     if (other != null && !other.getId().equals(id)) {
       aborted.add(producerId, other.getFirstOffset(), offset);
       open.remove(producerId);
-      beginTimesMs.remove(beginMsOf(other));
+      uncount(other);
     }
   }
 
@@ -125,10 +129,29 @@ public final class KafkaTransactionTable {
       aborted.add(marker.getProducerId(), ended.getFirstOffset(), offset);
     }
     if (ended != null) {
-      beginTimesMs.remove(beginMsOf(ended));
+      uncount(ended);
     }
     markers.add(marker.getProducerId(), index);
     changed(index);
+  }
+
+  private void count(OpenKafkaTransaction opened) {
+    beginTimesMs.add(beginMsOf(opened));
+    openBytes += bytesOf(opened);
+  }
+
+  private void uncount(OpenKafkaTransaction ended) {
+    beginTimesMs.remove(beginMsOf(ended));
+    openBytes -= bytesOf(ended);
+  }
+
+  /** The heap of an open transaction. Its marker and its aborted range take less. */
+  public static long bytesOf(OpenKafkaTransaction transaction) {
+    return OPEN_BYTES + 2L * transaction.getName().length();
+  }
+
+  public long heapBytes() {
+    return isUsed ? openBytes + ABORTED_BYTES * aborted.size() + markers.heapBytes() : 0;
   }
 
   private void changed(long index) {
@@ -220,7 +243,8 @@ public final class KafkaTransactionTable {
         .filter(one -> one.getFirstOffset() < endOffset)
         .forEach(one -> open.put(one.getProducerId(), one));
     beginTimesMs.clear();
-    open.values().forEach(one -> beginTimesMs.add(beginMsOf(one)));
+    openBytes = 0;
+    open.values().forEach(this::count);
     changed(state.getLastIndex());
   }
 }

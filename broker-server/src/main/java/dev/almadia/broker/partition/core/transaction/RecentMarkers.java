@@ -16,7 +16,9 @@ import java.util.Map;
  * counts only if no marker of the producer has come since the question.
  */
 public final class RecentMarkers {
-  private final Map<Long, Long> indexes = new LinkedHashMap<>();
+  private static final long MARKER_BYTES = 104;
+
+  private Map<Long, Long> indexes = new LinkedHashMap<>();
   private long forgottenIndex;
 
   public RecentMarkers(RecentMarkersState state) {
@@ -48,6 +50,16 @@ public final class RecentMarkers {
   public void cut(long index) {
     indexes.replaceAll((producerId, last) -> Math.min(last, index));
     forgottenIndex = Math.min(forgottenIndex, index);
+  }
+
+  /** Forgets all markers. An answer that is under way may then have to be asked for again. */
+  public void evict() {
+    forgottenIndex = indexes.values().stream().reduce(forgottenIndex, Math::max);
+    indexes = new LinkedHashMap<>();
+  }
+
+  public long heapBytes() {
+    return MARKER_BYTES * indexes.size();
   }
 
   public RecentMarkersState state() {

@@ -47,6 +47,9 @@ public final class StagedTable {
     public static final Summary UNUSED = new Summary(0, 0, 0, 0, Long.MAX_VALUE);
   }
 
+  private static final int TRANSACTION_BYTES = 480;
+  private static final int ENTRY_BYTES = 200;
+
   /** By id, in the order of their first entries. */
   private final Map<String, StagedTransaction> transactions = new LinkedHashMap<>();
 
@@ -57,6 +60,7 @@ public final class StagedTable {
   private int entries;
   private long bytes;
   private int recordIds;
+  private long handleBytes;
   private long readFrom;
   private long lastUsedIndex;
 
@@ -104,6 +108,7 @@ public final class StagedTable {
   }
 
   private void add(TransactionHandle handle, StagedEntry entry) {
+    handleBytes += transactions.containsKey(handle.getId()) ? 0 : bytesOf(handle);
     transactions
         .computeIfAbsent(handle.getId(), unused -> new StagedTransaction(handle))
         .add(entry);
@@ -142,6 +147,7 @@ public final class StagedTable {
     if (gone != null) {
       entries -= gone.entries().size();
       bytes -= gone.bytes();
+      handleBytes -= bytesOf(gone.handle());
       recordIds -= gone.recordIds();
     }
   }
@@ -149,6 +155,12 @@ public final class StagedTable {
   /** Applies a close of the transactions that the partition decides itself. */
   public void close(CloseTransactions close) {
     outcomes.close(close);
+    publish();
+  }
+
+  /** Moves the time of those transactions, and forgets the outcomes whose deadlines have passed. */
+  public void evictOutcomes(long timeMs) {
+    outcomes.advance(timeMs, 0);
     publish();
   }
 
@@ -195,7 +207,28 @@ public final class StagedTable {
     return summary;
   }
 
-  int recordIds() {
+  public boolean has(String id) {
+    return transactions.containsKey(id);
+  }
+
+  public long heapBytes() {
+    return handleBytes + bytesOf(entries, recordIds) + outcomes.heapBytes();
+  }
+
+  /** The heap that a staged entry would add. */
+  public long growthBytes(TransactionHandle handle, int moreRecordIds) {
+    return bytesOf(1, moreRecordIds) + (has(handle.getId()) ? 0 : bytesOf(handle));
+  }
+
+  private static long bytesOf(TransactionHandle handle) {
+    return (long) TRANSACTION_BYTES + handle.getSerializedSize();
+  }
+
+  private static long bytesOf(long entries, long recordIds) {
+    return ENTRY_BYTES * entries + RecordIdStamp.ID_BYTES_MAX * recordIds;
+  }
+
+  public int recordIds() {
     return recordIds;
   }
 
