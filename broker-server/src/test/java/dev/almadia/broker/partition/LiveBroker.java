@@ -122,6 +122,7 @@ final class LiveBroker implements BrokerContext {
   private final Server server;
   private volatile boolean running = true;
   private volatile boolean stopping;
+  volatile long agingAheadMs;
   private volatile OptionalLong frozenNanos = OptionalLong.empty();
 
   /**
@@ -416,7 +417,7 @@ final class LiveBroker implements BrokerContext {
 
   @Override
   public long agingMillis(long limitMs) {
-    return wallMillis();
+    return wallMillis() + agingAheadMs;
   }
 
   @Override

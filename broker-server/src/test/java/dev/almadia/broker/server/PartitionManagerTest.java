@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.membership.RepairNote;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.core.Commands;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -70,6 +71,9 @@ class PartitionManagerTest {
                     switch (method.getName()) {
                       case "identity", "raft" -> proxy;
                       case "brokerId" -> 1;
+                      case "image" -> image;
+                      case "nanoTime" -> 0L;
+                      case "memory" -> MemoryBounds.detached();
                       case "incarnation" -> "disk";
                       case "meters" -> new SimpleMeterRegistry();
                       case "setTarget" -> targeted.add((Long) args[0]);

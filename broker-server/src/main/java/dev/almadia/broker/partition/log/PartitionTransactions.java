@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
-import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metrics.Metric;
@@ -13,6 +12,7 @@ import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.ReleasePlan;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.internal.v1.CloseTransactions;

@@ -77,7 +77,7 @@ final class ProducerEpochProposal implements PartitionProposal {
         known.validateOpening(
             term, opening.producerId(), opening.epoch(), opening.session(), producersMax);
     if (verdict instanceof Verdict.Append) {
-            long bytes = known.growthBytes(opening.producerId());
+      long bytes = known.growthBytes(opening.producerId());
       Decision<Runnable> room =
           memory.admit(request.getPrincipal(), new PartitionMemory.Growth(bytes, 0, 0));
       if (room.isRefused()) {
