@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Images;
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
@@ -32,8 +34,9 @@ class IdleProducersTest {
       LiveBroker broker = cluster.broker(1);
       Partition partition = broker.partitions().get(cluster.groupOf("t", 0));
       FairShares shares = broker.memory().of(Bound.PRODUCERS);
-      assertThat(write(cluster, 1, 0)).isEqualTo("stored");
       shares.add("topic t", shares.limit());
+      assertThat(write(cluster, 1, 0)).as("before the upgrade is finished").isEqualTo("stored");
+      cluster.show(Images.upgraded(cluster.image(), Feature.OWNERS.level()));
       assertThat(write(cluster, 2, 0)).isEqualTo("NOT_ENOUGH_REPLICAS");
       assertThat(write(cluster, 1, 1)).isEqualTo("stored");
 

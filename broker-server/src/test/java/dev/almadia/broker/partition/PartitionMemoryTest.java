@@ -182,7 +182,7 @@ class PartitionMemoryTest {
     ok(
         cluster.channel(1),
         "GrantRole",
-        "binding {principal: 'key:%s' role: ACCESS_ROLE_OWNER topic_patterns: '*'}"
+        "binding {principal: 'key:%s' role: ACCESS_ROLE_OWNER topic_patterns: '*' group_patterns: '*' producer_patterns: '*'}"
             .formatted(name));
     Metadata headers = new Metadata();
     headers.put(

@@ -49,7 +49,8 @@ class ProducerMemoryTest {
         if (isTransactional) {
           producer.commitTransaction();
         }
-        assertThat(clients.read(topic)).containsExactly("0:a", "1:b", "2:c", "3:d", "4:e", "5:f", "6:g");
+        assertThat(clients.read(topic))
+            .containsExactly("0:a", "1:b", "2:c", "3:d", "4:e", "5:f", "6:g");
       }
     }
   }

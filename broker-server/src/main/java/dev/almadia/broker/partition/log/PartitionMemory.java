@@ -56,6 +56,9 @@ public final class PartitionMemory {
   /** It gives up what helps late resends only just before it is refused. */
   private static final int RESENDS_PERCENT = 15;
 
+  /** A partition with fewer outcomes refuses no commit and no abort. */
+  private static final int FREE_OUTCOME_BYTES = 32 * Outcomes.OUTCOME_BYTES;
+
   private static final int ENTRY_BYTES = 1024;
 
   /** The heap that an entry would add. */
@@ -157,12 +160,12 @@ public final class PartitionMemory {
   Decision<Ok> checkEnd(StagedTable staged, String id) {
     FairShares shares = broker.memory().of(Bound.TRANSACTIONS);
     return shares.used() < shares.limit() / 16 * 15
+            || staged.outcomes().heapBytes() < FREE_OUTCOME_BYTES
             || staged.has(id)
             || !staged.outcomes().isOpen(TransactionId.of(id))
             || !isEnabled()
         ? Decision.ok()
-        : transactions.check(
-            FairShares.NOBODY, Outcomes.OUTCOME_BYTES, ErrorReason.ERROR_REASON_TRANSACTION_LIMIT);
+        : transactions.refuse(ErrorReason.ERROR_REASON_TRANSACTION_LIMIT);
   }
 
   private Decision<Runnable> refuse(Bound bound, BrokerError error) {

@@ -68,7 +68,11 @@ final class StateAccount {
     if (own.isRefused() || !memory.checkGrowth(bound, owner(), more, reason).isRefused()) {
       return own;
     }
-    // The writer must not learn another principal's name.
+    return refuse(reason);
+  }
+
+  /** The message leaves out the owner, who may be another principal than the writer. */
+  Decision<Ok> refuse(ErrorReason reason) {
     return Decision.refuse(
         BrokerError.of(
             reason,

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * replicas would diverge.
  */
 final class ProducerTable {
-  private static final int PRODUCER_BYTES = 200;
-  private static final int RUN_BYTES = 64;
-  private static final int SPAN_BYTES = 36;
+  private static final int PRODUCER_BYTES = 232;
+  private static final int RUN_BYTES = 68;
+  private static final int SPAN_BYTES = 40;
 
   private final int transientMax;
 

@@ -47,8 +47,8 @@ public final class StagedTable {
     public static final Summary UNUSED = new Summary(0, 0, 0, 0, Long.MAX_VALUE);
   }
 
-  private static final int TRANSACTION_BYTES = 480;
-  private static final int ENTRY_BYTES = 200;
+  private static final int TRANSACTION_BYTES = 340;
+  private static final int ENTRY_BYTES = 176;
 
   /** By id, in the order of their first entries. */
   private final Map<String, StagedTransaction> transactions = new LinkedHashMap<>();
