@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.access.ApiTokens;
 import dev.almadia.broker.metadata.core.access.Passwords;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.security.audit.AuditLog;
 import dev.almadia.broker.security.auth.Authenticator;
 import dev.almadia.broker.security.quota.Quotas;
@@ -225,7 +226,13 @@ final class BrokerSession implements Session {
     }
   }
 
-  private Decision<?> checkCaller(ApiKeys api) {
+  @Override
+  public CallRights follow(CallRights check) {
+    return access.follow(caller(), check);
+  }
+
+  @Override
+  public Decision<?> checkCaller(ApiKeys api) {
     return access.enforce(
         access.verifyCaller(credentials.identity, credentials.tls != null), caller(), origin(api));
   }

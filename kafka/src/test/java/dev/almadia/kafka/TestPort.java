@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.access.Action;
 import dev.almadia.broker.metadata.core.access.Actions;
 import dev.almadia.broker.metadata.core.access.Passwords;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.kafka.api.Api;
@@ -96,6 +97,16 @@ public final class TestPort implements PortHost {
     @Override
     public Caller caller() {
       return Caller.ANONYMOUS;
+    }
+
+    @Override
+    public Decision<?> checkCaller(ApiKeys api) {
+      return Decision.ok();
+    }
+
+    @Override
+    public CallRights follow(CallRights check) {
+      return check;
     }
 
     @Override

@@ -4,6 +4,7 @@ package dev.almadia.broker.routing;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.raft.core.Role;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Runs a call at the leader of one Raft group, locally or by forwarding. It retries within its
  * budget while the call certainly had no effect: no leader, a moved leader, or a connection that
  * broke before sending. A retry starts when the local replica sees a new leader, or after a
- * backoff. Any thread; one step at a time; nothing blocks.
+ * backoff. Each try needs the {@link CallRights} of the context. Any thread; one step at a time;
+ * nothing blocks.
  *
  * @param <R> the answer
  */
@@ -84,6 +86,7 @@ public final class LeaderCall<R> {
   private void run() {
     Context before = context.attach();
     try {
+      CallRights.check(context).require();
       Route route = steps.route();
       if (route instanceof Route.Local local) {
         Async.whenDone(steps.runLocally(local), (answer, thrown) -> ended(answer, thrown, false));

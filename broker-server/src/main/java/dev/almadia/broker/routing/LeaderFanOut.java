@@ -4,6 +4,7 @@ package dev.almadia.broker.routing;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Statuses;
 import io.grpc.Context;
@@ -111,11 +112,12 @@ public final class LeaderFanOut<R> {
   private void run() {
     Context before = context.attach();
     try {
+      Decision<?> rights = CallRights.check(context);
       List<Integer> local = new ArrayList<>();
       Map<Integer, List<Integer>> remote = new TreeMap<>();
       for (int item = 0; item < answers.size(); item++) {
         if (open[item]) {
-          Route route = steps.route(item);
+          Route route = rights.isRefused() ? new Route.Refused(rights.error()) : steps.route(item);
           if (route instanceof Route.Local) {
             local.add(item);
           } else if (route instanceof Route.Forward forward) {

@@ -63,6 +63,12 @@ public final class UnaryLeaderCall<Q, R> {
     return withHop(call.hop());
   }
 
+  /** Each try needs the rights of this call, which cannot cancel it. */
+  public UnaryLeaderCall<Q, R> withRightsOf(Context call) {
+    context = call.fork();
+    return this;
+  }
+
   public UnaryLeaderCall<Q, R> withHop(Hop hop) {
     this.hop = hop;
     return this;

@@ -10,6 +10,7 @@ import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.ChildContexts;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.kafka.admin.ShareConfigs;
 import dev.almadia.kafka.api.ClusterView;
@@ -367,7 +368,7 @@ final class ShareHandlers {
         return CompletableFuture.completedFuture(null);
       }
       if (context.call().context().isCancelled()
-          || !context.shows(Permission.PERMISSION_GROUP_USE, session.group())
+          || CallRights.check(context.call().context()).isRefused()
           || !account.tryHold(ShareRecords.bytesOf(records))
           || !session.maybeHold(opening, source.topic, records, leaseMs)) {
         settlements.giveBack(source.topic.name(), records);

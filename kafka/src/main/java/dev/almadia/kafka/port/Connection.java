@@ -406,7 +406,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
           Refusal.Reason.TOO_LARGE,
           "a request is too large, and its response has no place for that error");
     }
-    exchange.checkStillReadable();
+    exchange.checkStillAllowed();
     if (api == ApiKeys.SASL_AUTHENTICATE && error.exception() instanceof RetriableException) {
       // Clients take any error of this API as final, but they retry after a disconnect.
       throw new Refusal(Refusal.Reason.NOT_SERVING, "credentials cannot be checked now");
@@ -469,6 +469,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void tick() {
     Exchange oldest = running.peek();
     boolean awaitsBroker = oldest != null && !oldest.isAnswered();
+    if (oldest != null && awaitsBroker) {
+      oldest.checkStillAllowed();
+    }
     // Closing the connection would not free the bytes of a running write.
     boolean isWriting = oldest != null && awaitsBroker && oldest.isWrite();
     long allBytes = heldBytes + largeBytes;

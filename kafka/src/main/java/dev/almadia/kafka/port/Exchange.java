@@ -4,17 +4,16 @@ package dev.almadia.kafka.port;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.access.Action;
 import dev.almadia.broker.metadata.core.access.Actions;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.kafka.api.KafkaErrors;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
 import io.grpc.MethodDescriptor;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -25,6 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A request and its response. The state belongs to the connection's event loop. */
 final class Exchange implements RequestContext {
+  /** These wait for records or for other members. */
+  private static final Set<ApiKeys> LONG_POLLS =
+      Set.of(ApiKeys.FETCH, ApiKeys.SHARE_FETCH, ApiKeys.JOIN_GROUP, ApiKeys.SYNC_GROUP);
+
   private final Connection connection;
   private final Session session;
   private final RequestParser.Parsed request;
@@ -33,8 +36,8 @@ final class Exchange implements RequestContext {
   private final long startNanos = System.nanoTime();
   private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
 
-  /** The topics that the handler was allowed to read. Any thread adds. */
-  private final Queue<String> readTopics = new ConcurrentLinkedQueue<>();
+  private final RequestRights rights;
+  private final CallContext call;
 
   private boolean isAnswered;
   private @Nullable ResponseFrame response;
@@ -51,6 +54,9 @@ final class Exchange implements RequestContext {
     this.request = request;
     this.permissions = permissions;
     this.charge = charge;
+    rights = new RequestRights(session, api());
+    CallContext shared = session.call();
+    call = shared.in(shared.context().withValue(CallRights.KEY, session.follow(rights)));
   }
 
   ApiKeys api() {
@@ -84,18 +90,13 @@ final class Exchange implements RequestContext {
   }
 
   /**
-   * Checks a read again, because access may have ended during a long poll.
+   * Checks a long poll again, because access may have ended while it waits.
    *
-   * @throws Refusal if the records must not be sent
+   * @throws Refusal if it must get no response
    */
-  void checkStillReadable() {
-    if (!readTopics.isEmpty()) {
-      session.admit(api(), false);
-    }
-    for (String topic : readTopics) {
-      if (!session.shows(Actions.of(Permission.PERMISSION_TOPIC_READ), topic)) {
-        throw new Refusal(Refusal.Reason.UNAUTHENTICATED, "access was revoked during a request");
-      }
+  void checkStillAllowed() {
+    if (LONG_POLLS.contains(api()) && CallRights.check(call.context()).isRefused()) {
+      throw new Refusal(Refusal.Reason.UNAUTHENTICATED, "access was revoked during a request");
     }
   }
 
@@ -139,6 +140,7 @@ final class Exchange implements RequestContext {
 
   void finish() {
     charge.close();
+    rights.forget();
     finished.complete(true);
   }
 
@@ -174,11 +176,7 @@ final class Exchange implements RequestContext {
 
   @Override
   public boolean allows(Permission permission, String resource) {
-    boolean isAllowed = session.allows(api(), declared(permission), resource);
-    if (isAllowed && permission == Permission.PERMISSION_TOPIC_READ) {
-      readTopics.add(resource);
-    }
-    return isAllowed;
+    return rights.allows(declared(permission), resource);
   }
 
   @Override
@@ -193,7 +191,7 @@ final class Exchange implements RequestContext {
 
   @Override
   public boolean allowsAny(Permission permission) {
-    return session.allows(api(), declared(permission), null);
+    return rights.allows(declared(permission), null);
   }
 
   private Permission declared(Permission permission) {
@@ -210,7 +208,7 @@ final class Exchange implements RequestContext {
 
   @Override
   public CallContext call() {
-    return session.call();
+    return call;
   }
 
   @Override

@@ -2,7 +2,9 @@
 package dev.almadia.kafka.port;
 
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.access.Action;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.v1.Permission;
@@ -51,6 +53,12 @@ public interface Session {
 
   /** Checks a permission and audits a refusal. A null resource stands for at least one. */
   boolean allows(ApiKeys api, Permission permission, @Nullable String resource);
+
+  /** Checks that the credentials are still valid, and audits a refusal. */
+  Decision<?> checkCaller(ApiKeys api);
+
+  /** See {@code AccessControl.follow}. */
+  CallRights follow(CallRights check);
 
   /** Checks an action without auditing. */
   boolean shows(Action action, String resource);
