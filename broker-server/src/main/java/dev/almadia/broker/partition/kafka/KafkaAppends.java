@@ -141,7 +141,7 @@ public final class KafkaAppends {
             known.partition().partition(),
             joined,
             conditions,
-            call,
+            call.countedFor(request.getPrincipal()),
             false,
             written::complete));
     return written.thenApply(

@@ -351,7 +351,7 @@ public final class OpenProducerHandler {
         CallContext call) {
       this.topic = topic;
       this.partitions = partitions;
-      this.opening = opening;
+      this.opening = opening.toBuilder().setPrincipal(call.caller().principal()).build();
       this.call = call;
     }
 

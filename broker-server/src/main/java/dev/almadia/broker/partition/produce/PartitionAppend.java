@@ -28,7 +28,7 @@ public record PartitionAppend(
     boolean waitsWhenOverloaded,
     Consumer<AppendResult> done) {
   Append append() {
-    return new Append(topic, partition, batch, conditions);
+    return new Append(topic, partition, batch, conditions, call.caller().principal());
   }
 
   /** Returns a copy with other records. */

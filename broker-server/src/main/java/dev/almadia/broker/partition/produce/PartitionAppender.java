@@ -286,6 +286,7 @@ public final class PartitionAppender {
         AppendKafkaRequest.newBuilder()
             .setGroupId(part.topic().partitions().get(part.partition()).raftGroupId())
             .setBatches(ByteSlices.share(part.batch().records()))
+            .setPrincipal(part.call().caller().principal())
             .setOldest(KafkaProducers.isOldest(part.conditions().producer()))
             .setLowest(KafkaProducers.isLowest(part.conditions().producer()))
             .setSomeWithoutTimestamp(part.batch().someWithoutTimestamp());

@@ -16,6 +16,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,12 @@ public record CallContext(
   /** Work for a caller that belongs to no gRPC call. */
   public static CallContext detached(Caller caller, Context context) {
     return new CallContext(Hop.PROXY, false, "", 0, 0, BROKERS, caller, context);
+  }
+
+  /** A copy whose memory counts for a principal that another broker has named. It has no rights. */
+  public CallContext countedFor(String principal) {
+    Caller named = new Caller(Caller.Kind.ANONYMOUS, principal, List.of(), "", Caller.NEVER);
+    return KEY.get(contextWith(named)).in(context);
   }
 
   /** A copy that is bound to this topic id. */
