@@ -28,7 +28,12 @@ public interface ControlContext extends BrokerContext {
    * Proposes a metadata command, if this broker leads the metadata group; completes when it is
    * applied here. Fails with a {@link BrokerException} otherwise.
    */
-  CompletableFuture<MetadataResult> proposeMetadata(MetadataCommand command);
+  default CompletableFuture<MetadataResult> proposeMetadata(MetadataCommand command) {
+    return metadataShares().propose(image(), command, true);
+  }
+
+  /** Every proposal passes it. */
+  MetadataShares metadataShares();
 
   /**
    * The last round that a peer's disk had confirmed and now lacks, by this broker's records; 0 if

@@ -149,7 +149,8 @@ public final class MetadataChanges {
     private CompletableFuture<R> propose(MetadataCommand command) {
       CallRights.check(call).require();
       return context
-          .proposeMetadata(command)
+          .metadataShares()
+          .propose(context.image(), command, mayFill())
           .thenApply(
               result -> {
                 result.outcome().require();
@@ -159,7 +160,15 @@ public final class MetadataChanges {
 
     private R validated() {
       MetadataImage image = context.image();
-      return change.answer().of(image, change.command().apply(image).value(), 0);
+      MetadataCommand command = change.command().apply(image).value();
+      context.metadataShares().validate(image, command, mayFill()).require();
+      return change.answer().of(image, command, 0);
+    }
+
+    private boolean mayFill() {
+      return context.access().isOff()
+          || caller.principal().isEmpty()
+          || context.access().isAdmin(caller);
     }
 
     @Override

@@ -2,7 +2,6 @@
 package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
@@ -25,7 +24,6 @@ import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
-import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.Visibility;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -55,7 +53,6 @@ import dev.almadia.v1.ListTopicsResponse;
 import dev.almadia.v1.MarkObjectStoreRequest;
 import dev.almadia.v1.MarkObjectStoreResponse;
 import dev.almadia.v1.Partition;
-import dev.almadia.v1.Permission;
 import dev.almadia.v1.RestoreClusterRequest;
 import dev.almadia.v1.RestoreClusterResponse;
 import dev.almadia.v1.Topic;
@@ -67,9 +64,7 @@ import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
 import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
-import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
-import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -97,11 +92,13 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   private final TopicRestores restores;
   private final StoreMarking marking;
   private final BackupCalls backup;
+  private final SubjectBindings bindings;
 
   public TopicServiceImpl(ControlParts parts, CompactionCalls compaction, BackupCalls backup) {
     this.restores = new TopicRestores(parts);
     this.marking = new StoreMarking(parts);
     this.backup = backup;
+    this.bindings = new SubjectBindings(parts.context().access());
     this.compaction = compaction;
     this.context = parts.context();
     this.server = parts.facts();
@@ -128,31 +125,13 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     }
   }
 
-  /** See {@link TopicSchemas#otherOwners}. The broker that takes the call decides. */
-  private void refuseHiddenSubjects(Topic topic, MethodDescriptor<?, ?> method) {
-    CallContext call = CallContext.current();
-    if (call.hop() == Hop.FORWARDED) {
-      return;
-    }
-    var origin =
-        new AccessControl.Origin(
-            call.connection() instanceof SocketAddress address ? address : null,
-            method.getFullMethodName());
-    for (String owner : TopicSchemas.otherOwners(topic)) {
-      context
-          .access()
-          .check(call.caller(), Permission.PERMISSION_TOPIC_DESCRIBE, owner, origin)
-          .require();
-    }
-  }
-
   @Override
   public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> out) {
     if (request.getAssignmentsCount() > 0) {
       Features.check(Feature.KAFKA, image()).require();
     }
     refuseUnknownSettings(request.getTopic());
-    refuseHiddenSubjects(request.getTopic(), TopicServiceGrpc.getCreateTopicMethod());
+    bindings.refuseHidden(request.getTopic(), TopicServiceGrpc.getCreateTopicMethod());
     Answers.sendWhenDone(out, startCreation(request));
   }
 
@@ -215,15 +194,16 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
 
   private CompletableFuture<CreateTopicResponse> startCreation(
       CreateTopicRequest request, TopicRestores.Plan plan) {
-    Caller caller = CallContext.current().caller();
+    CallContext call = CallContext.current();
     return changes.start(
         new MetadataChange<>(
             TopicServiceGrpc.getCreateTopicMethod(),
             request,
             image ->
                 create(image, plan.request())
+                    .then(command -> bindings.check(image, command, call))
                     .map(plan::finish)
-                    .then(command -> TopicCommands.chargeTo(caller, image, command)),
+                    .then(command -> TopicCommands.chargeTo(call.caller(), image, command)),
             request.getValidateOnly(),
             false,
             (image, command, index) -> {
@@ -242,7 +222,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   @Override
   public void updateTopic(UpdateTopicRequest request, StreamObserver<UpdateTopicResponse> out) {
     refuseUnknownSettings(request.getTopic());
-    refuseHiddenSubjects(request.getTopic(), TopicServiceGrpc.getUpdateTopicMethod());
+    bindings.refuseHidden(request.getTopic(), TopicServiceGrpc.getUpdateTopicMethod());
     if (TopicCommands.changesPartitions(request)) {
       Features.check(Feature.TOPIC_GROWTH, image()).require();
     }
@@ -257,12 +237,14 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   }
 
   private CompletableFuture<UpdateTopicResponse> startUpdate(UpdateTopicRequest request) {
+    CallContext call = CallContext.current();
     CompletableFuture<UpdateTopicResponse> answer =
         changes.start(
             new MetadataChange<>(
                 TopicServiceGrpc.getUpdateTopicMethod(),
                 request,
-                image -> update(image, request),
+                image ->
+                    update(image, request).then(command -> bindings.check(image, command, call)),
                 request.getValidateOnly(),
                 request.getEtag().isEmpty(),
                 (image, command, index) -> {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.mirror;
 
 import com.google.common.collect.Lists;
+import dev.almadia.broker.config.RoundMemory;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorCode;
@@ -17,6 +18,7 @@ import dev.almadia.broker.mirror.core.QueuePlan;
 import dev.almadia.broker.mirror.core.SourceQueues;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.ErrorReason;
@@ -48,8 +50,8 @@ final class QueueCopier implements Copier {
   /** As many as a cluster can have. */
   private static final int GROUPS_MAX = 10_000;
 
-  /** About 50 MB of heap, with their figures. */
-  private static final int POSITIONS_MAX = 250_000;
+  /** The heap of a group, a queue or a position, besides its strings. */
+  private static final long ITEM_BYTES = 200;
 
   /** Refusals that the next round would get again. */
   private static final Set<ErrorReason> LASTING =
@@ -91,8 +93,8 @@ final class QueueCopier implements Copier {
     private final Set<String> names = new TreeSet<>();
     private final Map<String, Decision<SourceQueues>> answers = new TreeMap<>();
     private final List<QueuePlan> plans = new ArrayList<>();
+    private final RoundMemory memory = new RoundMemory(context.broker().memory());
     private MirrorSource.Kind kind = MirrorSource.Kind.KAFKA;
-    private int positions;
 
     Round(Mirror mirror, List<TopicImage> all) {
       this.mirror = mirror;
@@ -127,6 +129,7 @@ final class QueueCopier implements Copier {
                   names.isEmpty()
                       ? CompletableFuture.completedFuture(compared())
                       : context.reports(mirror).thenCompose(this::copyAll))
+          .whenComplete(Cleanup.of((compared, thrown) -> memory.close()))
           .exceptionallyCompose(thrown -> unlisted(Async.errorOf(thrown)));
     }
 
@@ -168,6 +171,9 @@ final class QueueCopier implements Copier {
               .thenAccept(
                   listed -> {
                     checkCount(listed.size(), GROUPS_MAX, "share groups");
+                    memory
+                        .grow(listed.stream().mapToLong(name -> ITEM_BYTES + name.length()).sum())
+                        .require();
                     names.addAll(listed);
                   });
     }
@@ -241,13 +247,10 @@ final class QueueCopier implements Copier {
 
     private SourceQueues narrowed(SourceQueues all) {
       List<QueueInfo> queues = queuesOf(all.group());
-      int count = positions + queues.stream().mapToInt(QueueInfo::getPartitionsCount).sum();
-      checkCount(count, POSITIONS_MAX, "positions of queues in the mirror's topics");
-      positions = count;
-      return new SourceQueues(
-          all.group().toBuilder().clearQueues().addAllQueues(queues).build(),
-          all.hidesSettings(),
-          all.lacking());
+      QueueGroup group = all.group().toBuilder().clearQueues().addAllQueues(queues).build();
+      int items = 1 + queues.stream().mapToInt(queue -> 1 + queue.getPartitionsCount()).sum();
+      memory.grow(ITEM_BYTES * items + group.getSerializedSize()).require();
+      return new SourceQueues(group, all.hidesSettings(), all.lacking());
     }
 
     private CompletableFuture<Void> copyGroup(String name, MirrorReports reports) {

@@ -8,6 +8,7 @@ import static dev.almadia.v1.SchemaServiceGrpc.getCheckCompatibilityMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getDeleteSchemaMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getGetSchemaMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getGetSubjectConfigMethod;
+import static dev.almadia.v1.SchemaServiceGrpc.getImportSchemasMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getListSchemasMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getLookupSchemaMethod;
 import static dev.almadia.v1.SchemaServiceGrpc.getPreviewSchemaDeleteMethod;
@@ -16,8 +17,11 @@ import static dev.almadia.v1.SchemaServiceGrpc.getUpdateSubjectConfigMethod;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
@@ -33,6 +37,7 @@ import dev.almadia.broker.schema.core.ParsedSchemas;
 import dev.almadia.broker.schema.core.PartRule;
 import dev.almadia.broker.schema.core.Registrations;
 import dev.almadia.broker.schema.core.Registry;
+import dev.almadia.broker.schema.core.SchemaErrors;
 import dev.almadia.broker.schema.core.SchemaListing;
 import dev.almadia.broker.schema.core.SchemaQueries;
 import dev.almadia.broker.schema.core.SubjectConfigs;
@@ -43,6 +48,7 @@ import dev.almadia.v1.CheckCompatibilityRequest;
 import dev.almadia.v1.CheckCompatibilityResponse;
 import dev.almadia.v1.DeleteSchemaRequest;
 import dev.almadia.v1.DeleteSchemaResponse;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ExportSchemasRequest;
 import dev.almadia.v1.ExportSchemasResponse;
 import dev.almadia.v1.GetSchemaRequest;
@@ -66,6 +72,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,27 +85,24 @@ final class RegistryCalls {
   private final ParsedSchemas cache;
   private final SubjectRights rights;
   private final SchemaWork work;
-  private final long bytesMax;
 
   /** The state of an export in pages, so that a registry which keeps changing can be read. */
   private final AtomicReference<@Nullable LogState> exported = new AtomicReference<>();
 
-  RegistryCalls(
-      BrokerContext broker, SchemaLog log, ParsedSchemas cache, long bytesMax, TopicTurns turns) {
+  RegistryCalls(BrokerContext broker, SchemaLog log, ParsedSchemas cache, TopicTurns turns) {
     this.broker = broker;
     this.log = log;
     this.cache = cache;
     this.rights = new SubjectRights(broker.access());
     this.work = new SchemaWork(broker.readPool(), turns);
-    this.bytesMax = bytesMax;
   }
 
   /** Serializers register their schema at each start, so a known one needs no right to write. */
   CompletableFuture<RegisterSchemaResponse> register(
       RegisterSchemaRequest request, CallContext call) {
     return read(
-            rights.check(
-                call, getRegisterSchemaMethod(), PERMISSION_TOPIC_DESCRIBE, request.getSubject()),
+            rights.checkRead(
+                call, getRegisterSchemaMethod(), request.getSubject(), request.getSchema()),
             request,
             call,
             registry -> new Registrations(registry, cache, request).known())
@@ -111,30 +115,43 @@ final class RegistryCalls {
       RegisterSchemaRequest request, CallContext call) {
     String subject = request.getSubject();
     // A chosen id moves the next id of all subjects.
-    Decision<Ok> allowed =
-        request.getSchema().getId() > 0
-            ? rights.checkAdmin(call, getRegisterSchemaMethod())
-            : rights.check(call, getRegisterSchemaMethod(), PERMISSION_TOPIC_WRITE, subject);
+    Supplier<Decision<Ok>> allowed =
+        () ->
+            request.getSchema().getId() > 0
+                ? rights.checkAdmin(call, getRegisterSchemaMethod())
+                : rights.check(call, getRegisterSchemaMethod(), PERMISSION_TOPIC_WRITE, subject);
     Function<Registry, Decision<Change<RegisterSchemaResponse>>> rule =
         registry ->
             new Registrations(registry, cache, request, IdSeries.of(broker.image()))
                 .register(broker.wallMillis(), useOf(subject));
     return request.getValidateOnly()
-        ? read(allowed, request, call, dryRun(rule))
+        ? read(allowed.get(), request, call, dryRun(call, rule))
         : Async.ifAccepted(
-            allowed,
+            allowed.get(),
             ok ->
                 rights.audited(
                     call,
                     getRegisterSchemaMethod(),
                     "subject: " + subject,
-                    change(request, call, rule)));
+                    change(
+                        request,
+                        call,
+                        () ->
+                            allowed
+                                .get()
+                                .then(
+                                    same ->
+                                        rights.checkRead(
+                                            call,
+                                            getRegisterSchemaMethod(),
+                                            subject,
+                                            request.getSchema())),
+                        rule)));
   }
 
   CompletableFuture<LookupSchemaResponse> lookup(LookupSchemaRequest request, CallContext call) {
     return read(
-        rights.check(
-            call, getLookupSchemaMethod(), PERMISSION_TOPIC_DESCRIBE, request.getSubject()),
+        rights.checkRead(call, getLookupSchemaMethod(), request.getSubject(), request.getSchema()),
         request,
         call,
         registry -> new SchemaQueries(registry, cache).lookup(request));
@@ -143,8 +160,8 @@ final class RegistryCalls {
   CompletableFuture<CheckCompatibilityResponse> checkCompatibility(
       CheckCompatibilityRequest request, CallContext call) {
     return read(
-        rights.check(
-            call, getCheckCompatibilityMethod(), PERMISSION_TOPIC_DESCRIBE, request.getSubject()),
+        rights.checkRead(
+            call, getCheckCompatibilityMethod(), request.getSubject(), request.getSchema()),
         request,
         call,
         registry ->
@@ -199,14 +216,18 @@ final class RegistryCalls {
   }
 
   CompletableFuture<DeleteSchemaResponse> delete(DeleteSchemaRequest request, CallContext call) {
+    Supplier<Decision<Ok>> allowed =
+        () ->
+            rights.check(
+                call, getDeleteSchemaMethod(), PERMISSION_TOPIC_MANAGE, request.getSubject());
     return Async.ifAccepted(
-        rights.check(call, getDeleteSchemaMethod(), PERMISSION_TOPIC_MANAGE, request.getSubject()),
+        allowed.get(),
         ok ->
             rights.audited(
                 call,
                 getDeleteSchemaMethod(),
                 lineOf(request),
-                change(request, call, deleteRule(request, call))));
+                change(request, call, allowed, deleteRule(request, call))));
   }
 
   /** This is no flag of DeleteSchema, because version 0.4.0 would ignore a flag, and delete. */
@@ -216,7 +237,7 @@ final class RegistryCalls {
     Decision<Ok> allowed =
         rights.check(
             call, getPreviewSchemaDeleteMethod(), PERMISSION_TOPIC_DESCRIBE, request.getSubject());
-    return read(allowed, request, call, dryRun(deleteRule(request, call)))
+    return read(allowed, request, call, dryRun(call, deleteRule(request, call)))
         .thenApply(answer -> PreviewSchemaDeleteResponse.newBuilder().setResponse(answer).build());
   }
 
@@ -254,10 +275,14 @@ final class RegistryCalls {
         request.getConfig().getMode() == SubjectMode.SUBJECT_MODE_READONLY_OVERRIDE
             ? Features.check(Feature.READONLY_OVERRIDE, broker.image())
             : Decision.ok();
+    Supplier<Decision<Ok>> allowed =
+        () ->
+            subject.isEmpty() || request.getConfig().getMode() == SubjectMode.SUBJECT_MODE_IMPORT
+                ? rights.checkAdmin(call, getUpdateSubjectConfigMethod())
+                : rights.check(
+                    call, getUpdateSubjectConfigMethod(), PERMISSION_TOPIC_MANAGE, subject);
     return Async.ifAccepted(
-        subject.isEmpty() || request.getConfig().getMode() == SubjectMode.SUBJECT_MODE_IMPORT
-            ? rights.checkAdmin(call, getUpdateSubjectConfigMethod())
-            : rights.check(call, getUpdateSubjectConfigMethod(), PERMISSION_TOPIC_MANAGE, subject),
+        allowed.get(),
         ok ->
             rights.audited(
                 call,
@@ -266,6 +291,7 @@ final class RegistryCalls {
                 change(
                     request,
                     call,
+                    allowed,
                     registry -> enabled.then(same -> SubjectConfigs.update(registry, request)))));
   }
 
@@ -274,9 +300,17 @@ final class RegistryCalls {
       ImportSchemasRequest request, CallContext call) {
     Function<Registry, Decision<Change<ImportSchemasResponse>>> rule =
         registry -> Imports.copy(registry, cache, request);
+    // A deny also holds for an administrator.
+    Supplier<Decision<Ok>> allowed =
+        () ->
+            request.getVersionsList().stream()
+                .map(one -> rights.checkRead(call, getImportSchemasMethod(), "", one.getSchema()))
+                .filter(Decision::isRefused)
+                .findFirst()
+                .orElseGet(() -> rights.checkAdmin(call, getImportSchemasMethod()));
     return request.getValidateOnly()
-        ? read(Decision.ok(), request, call, dryRun(rule))
-        : change(request, call, rule);
+        ? read(allowed.get(), request, call, dryRun(call, rule))
+        : Async.ifAccepted(allowed.get(), ok -> change(request, call, allowed, rule));
   }
 
   CompletableFuture<ExportSchemasResponse> export(ExportSchemasRequest request, CallContext call) {
@@ -307,21 +341,56 @@ final class RegistryCalls {
         .thenCompose(registry -> work.run(request, call, () -> rule.apply(registry)));
   }
 
+  /** A change may wait long, so its rights are checked again when it is decided. */
   private <T> CompletableFuture<T> change(
-      Message request, CallContext call, Function<Registry, Decision<Change<T>>> rule) {
-    return log.change(
-        registry -> work.run(request, call, () -> bounded(rule, registry)), call.deadline());
+      Message request,
+      CallContext call,
+      Supplier<Decision<Ok>> allowed,
+      Function<Registry, Decision<Change<T>>> rule) {
+    Function<Registry, Decision<Change<T>>> checked =
+        registry ->
+            (broker.access().isEnforced() ? allowed.get() : Decision.ok())
+                .then(ok -> bounded(call.caller(), rule, registry));
+    return work.admit(
+        request,
+        call,
+        () ->
+            log.change(
+                call.caller().principal(),
+                registry -> work.decide(call, () -> checked.apply(registry)),
+                call.deadline()));
   }
 
-  private <T> Function<Registry, Decision<T>> dryRun(Function<Registry, Decision<Change<T>>> rule) {
-    return registry -> bounded(rule, registry).map(Change::result);
+  private <T> Function<Registry, Decision<T>> dryRun(
+      CallContext call, Function<Registry, Decision<Change<T>>> rule) {
+    return registry -> bounded(call.caller(), rule, registry).map(Change::result);
   }
 
   private <T> Decision<Change<T>> bounded(
-      Function<Registry, Decision<Change<T>>> rule, Registry registry) {
+      Caller caller, Function<Registry, Decision<Change<T>>> rule, Registry registry) {
+    String owner =
+        Features.isUsed(Feature.OWNERS, broker.image()) ? caller.principal() : FairShares.NOBODY;
+    // An administrator's import, and callers that cannot be told apart, may fill the whole
+    // registry.
+    boolean hasShare = !owner.isEmpty() && !broker.access().isAdmin(caller);
     return Features.check(Feature.SCHEMAS, broker.image())
         .then(ok -> rule.apply(registry))
-        .then(change -> change.within(registry, bytesMax));
+        .then(change -> change.ownedBy(owner, registry).within(registry, log.bytesMax()))
+        .then(
+            change ->
+                hasShare
+                    ? checkShare(owner, change.growthBytes(registry)).map(ok -> change)
+                    : Decision.accept(change));
+  }
+
+  private Decision<Ok> checkShare(String owner, long bytes) {
+    Decision<Ok> share =
+        broker
+            .memory()
+            .checkGrowth(Bound.SCHEMAS, owner, bytes, ErrorReason.ERROR_REASON_SCHEMA_LIMIT);
+    return share.isRefused()
+        ? Decision.refuse(share.error().with(SchemaErrors.CODE, SchemaErrors.LIMIT_CODE))
+        : share;
   }
 
   private SubjectUse useOf(String subject) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.schema;
 
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
@@ -19,6 +20,8 @@ import dev.almadia.internal.v1.SchemaLogPosition;
 import dev.almadia.v1.ErrorReason;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -93,9 +96,21 @@ final class SchemaFollower {
     if (known != null && LogState.BY_AGE.compare(known.position(), reached.position()) >= 0) {
       return known;
     }
-    state = reached;
+    setState(reached);
     seenMaxId = Math.max(seenMaxId, reached.registry().totals().maxId());
     return reached;
+  }
+
+  /** Counts a state whole, also above the bound. */
+  private synchronized void setState(@Nullable LogState next) {
+    Map<String, Long> growth = new HashMap<>(bytesByOwner(next));
+    bytesByOwner(state).forEach((owner, bytes) -> growth.merge(owner, -bytes, Long::sum));
+    growth.forEach(broker.memory().of(Bound.SCHEMAS)::add);
+    state = next;
+  }
+
+  private static Map<String, Long> bytesByOwner(@Nullable LogState state) {
+    return state == null ? Map.of() : state.registry().bytesByOwner();
   }
 
   /** As {@link SchemaLog#current}. */
@@ -149,7 +164,7 @@ final class SchemaFollower {
       LOG.info("the schema registry is read again from its start");
     }
     // The state without a topic is only stale.
-    state = known != null && !known.hasTopic() ? known : null;
+    setState(known != null && !known.hasTopic() ? known : null);
     return LogState.start(raftGroupId);
   }
 
@@ -180,7 +195,7 @@ final class SchemaFollower {
             broker.brokerId());
     LOG.error("{}", error.message());
     unreadable = new Unreadable(raftGroupId, error);
-    state = null;
+    setState(null);
     return new BrokerException(error);
   }
 

@@ -2,6 +2,7 @@
 package dev.almadia.broker.schema;
 
 import dev.almadia.broker.cluster.ControlParts;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metrics.Metric;
@@ -84,7 +85,15 @@ public final class SchemaLog implements MetadataListener, AutoCloseable {
    */
   public <T> CompletableFuture<T> change(
       Function<Registry, CompletableFuture<Change<T>>> decide, @Nullable Deadline deadline) {
-    return writer.change(decide, deadline);
+    return change(Caller.SYSTEM.principal(), decide, deadline);
+  }
+
+  /** Makes a client's change. Principals take turns. */
+  <T> CompletableFuture<T> change(
+      String principal,
+      Function<Registry, CompletableFuture<Change<T>>> decide,
+      @Nullable Deadline deadline) {
+    return writer.change(principal, decide, deadline);
   }
 
   /** The setting {@code schema-memory-bytes}. */

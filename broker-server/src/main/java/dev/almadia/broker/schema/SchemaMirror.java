@@ -5,9 +5,13 @@ import static dev.almadia.broker.core.MirrorCode.SCHEMAS_NOT_COPIED;
 import static dev.almadia.v1.MirrorGapKind.MIRROR_GAP_KIND_BLOCKED;
 import static dev.almadia.v1.MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT;
 
+import dev.almadia.broker.config.RoundMemory;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.schema.core.Change;
 import dev.almadia.broker.schema.core.LogState;
 import dev.almadia.broker.schema.core.MirrorScope;
@@ -51,8 +55,10 @@ public final class SchemaMirror {
   public CompletableFuture<List<MirrorGap>> copy(
       long mirrorId,
       Function<ExportSchemasRequest, CompletableFuture<ExportSchemasResponse>> export) {
+    Round round = new Round(mirrorId, export);
     return log.currentState(null)
-        .thenCompose(new Round(mirrorId, export)::start)
+        .thenCompose(round::start)
+        .whenComplete(Cleanup.of((outcome, thrown) -> round.memory.close()))
         .thenApply(
             outcome -> {
               last = outcome;
@@ -65,6 +71,7 @@ public final class SchemaMirror {
     private final long mirrorId;
     private final Function<ExportSchemasRequest, CompletableFuture<ExportSchemasResponse>> export;
     private final ExportSchemasRequest.Builder next = ExportSchemasRequest.newBuilder();
+    private final RoundMemory memory = new RoundMemory(broker.memory());
     private Registry source = Registry.EMPTY;
     private int hiddenSubjects;
     private int steps;
@@ -105,6 +112,7 @@ public final class SchemaMirror {
 
     /** Returns whether another page is to be read. */
     private boolean add(ExportSchemasResponse page) {
+      long bytesBefore = source.totals().bytes();
       if (!page.getEtag().equals(next.getEtag())) {
         source = Registry.EMPTY;
         next.setEtag(page.getEtag()).clearKnownRows();
@@ -116,6 +124,10 @@ public final class SchemaMirror {
             "the source's schemas cannot be read, because "
                 + e.getMessage()
                 + "; upgrade this cluster");
+      }
+      Decision<Ok> room = memory.grow(source.totals().bytes() - bytesBefore);
+      if (room.isRefused()) {
+        throw failure("the source's schemas cannot be read. " + room.error().message());
       }
       next.setKnownRows(next.getKnownRows() + page.getRowsCount());
       hiddenSubjects = page.getHiddenSubjects();
@@ -162,7 +174,8 @@ public final class SchemaMirror {
                     + " of the source's subjects; allow it to describe their topics there"));
       }
       return new Change<>(
-          List.of(), Optional.of(new Outcome(next.getEtag(), state, scope, List.copyOf(gaps))));
+          List.of(),
+          Optional.of(new Outcome(next.getEtag(), state.withoutRows(), scope, List.copyOf(gaps))));
     }
 
     private void countStep() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.schema;
 
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.CacheSize;
 import dev.almadia.broker.partition.produce.SchemaChecks;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.schema.core.ParsedSchemas;
@@ -10,23 +12,21 @@ import io.grpc.ServerServiceDefinition;
 
 /** The parts of the schema registry on one broker. Any thread. */
 public final class SchemaServices implements AutoCloseable {
-  /** The heap for each Encode or Decode that runs. One record at the limits takes up to half. */
-  private static final long HEAP_PER_CODING_BYTES = 300 << 20;
-
   private final BrokerContext broker;
   private final SchemaLog log;
-  private final ParsedSchemas cache = new ParsedSchemas(Runtime.getRuntime().maxMemory() / 8);
+  private final ParsedSchemas cache;
   private final TopicTurns turns;
   private final RegistryCalls calls;
 
-  /** The limit is the setting {@code schema-memory-bytes}. */
-  public SchemaServices(BrokerContext broker, SchemaLog log, long bytesMax, int readThreads) {
+  public SchemaServices(BrokerContext broker, SchemaLog log, int readThreads) {
     this.broker = broker;
     this.log = log;
-    int codingsMax = (int) Math.max(1, Runtime.getRuntime().maxMemory() / HEAP_PER_CODING_BYTES);
+    this.cache = new ParsedSchemas(CacheSize.PARSED_SCHEMAS.bytes(broker.memory()));
     // One thread of the pool stays free for reads.
-    this.turns = new TopicTurns(Math.max(1, readThreads - 1), codingsMax, broker::nanoTime);
-    this.calls = new RegistryCalls(broker, log, cache, bytesMax, turns);
+    this.turns =
+        new TopicTurns(
+            Math.max(1, readThreads - 1), broker.memory().of(Bound.REQUESTS), broker::nanoTime);
+    this.calls = new RegistryCalls(broker, log, cache, turns);
   }
 
   public SchemaLog log() {

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.schema;
 
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.MultimapBuilder;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
@@ -22,9 +25,7 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordSet;
 import io.grpc.Deadline;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -66,8 +67,9 @@ final class SchemaWriter {
   private final SchemaPartition partition;
   private final SchemaFollower follower;
 
-  // Both under this object's lock.
-  private final Deque<Attempts<?>> waiting = new ArrayDeque<>();
+  // Both under this object's lock. The principal whose turn is next comes first.
+  private final ListMultimap<String, Attempts<?>> waiting =
+      MultimapBuilder.linkedHashKeys().arrayListValues().build();
   private boolean isRunning;
 
   SchemaWriter(BrokerContext broker, SchemaPartition partition, SchemaFollower follower) {
@@ -78,13 +80,16 @@ final class SchemaWriter {
 
   /** As {@link SchemaLog#change}. */
   <T> CompletableFuture<T> change(
-      Function<Registry, CompletableFuture<Change<T>>> decide, @Nullable Deadline deadline) {
+      String principal,
+      Function<Registry, CompletableFuture<Change<T>>> decide,
+      @Nullable Deadline deadline) {
     Attempts<T> change = new Attempts<>(decide, deadline);
     synchronized (this) {
-      if (waiting.size() == WAITING_MAX) {
+      int held = principal.isEmpty() ? 0 : waiting.get(principal).size();
+      if (!FairShares.admits(WAITING_MAX, waiting.size(), held, 1)) {
         return Async.refused(Errors.throttled("queue of schema changes", WAITING_MAX));
       }
-      waiting.add(change);
+      waiting.put(principal, change);
     }
     startIfIdle();
     return change.result;
@@ -97,7 +102,9 @@ final class SchemaWriter {
         return;
       }
       isRunning = true;
-      next = waiting.remove();
+      String principal = waiting.keySet().iterator().next();
+      next = waiting.get(principal).remove(0);
+      waiting.putAll(principal, waiting.removeAll(principal));
     }
     Async.whenDone(
         next.result,
@@ -114,7 +121,7 @@ final class SchemaWriter {
   private void refuseWaiting(BrokerError error) {
     List<Attempts<?>> refused;
     synchronized (this) {
-      refused = List.copyOf(waiting);
+      refused = List.copyOf(waiting.values());
       waiting.clear();
     }
     refused.forEach(change -> change.fail(error));

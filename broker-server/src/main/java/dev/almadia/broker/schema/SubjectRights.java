@@ -8,13 +8,15 @@ import dev.almadia.broker.metadata.core.topics.TopicSchemas;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.security.AccessControl;
-import dev.almadia.broker.security.AccessControl.Origin;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.schemas.SchemaLimits;
 import dev.almadia.v1.Permission;
+import dev.almadia.v1.Schema;
+import dev.almadia.v1.SchemaReference;
 import io.grpc.MethodDescriptor;
-import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Decides what a caller may do with a subject. Any thread. */
 record SubjectRights(AccessControl access) {
@@ -28,16 +30,31 @@ record SubjectRights(AccessControl access) {
       CallContext call, MethodDescriptor<?, ?> method, Permission permission, String subject) {
     String topic = TopicSchemas.ownerOf(subject);
     if (topic != null) {
-      return access.check(call.caller(), permission, topic, originOf(call, method));
+      return access.check(call.caller(), permission, topic, call.origin(method));
     }
     return permission == Permission.PERMISSION_TOPIC_DESCRIBE
         ? Decision.ok()
-        : access.checkSubject(call.caller(), permission, subject, originOf(call, method));
+        : access.checkSubject(call.caller(), permission, subject, call.origin(method));
+  }
+
+  /** Checks the right to read a subject and all that a schema refers to, before any look-up. */
+  Decision<Ok> checkRead(
+      CallContext call, MethodDescriptor<?, ?> method, String subject, Schema schema) {
+    return Stream.concat(
+            Stream.of(subject),
+            schema.getReferencesList().stream()
+                .limit(SchemaLimits.REFERENCES)
+                .map(SchemaReference::getSubject))
+        .distinct()
+        .map(name -> check(call, method, Permission.PERMISSION_TOPIC_DESCRIBE, name))
+        .filter(Decision::isRefused)
+        .findFirst()
+        .orElse(Decision.ok());
   }
 
   Decision<Ok> checkAdmin(CallContext call, MethodDescriptor<?, ?> method) {
     return access.check(
-        call.caller(), Permission.PERMISSION_CLUSTER_ADMINISTER, "", originOf(call, method));
+        call.caller(), Permission.PERMISSION_CLUSTER_ADMINISTER, "", call.origin(method));
   }
 
   /** Writes a change to the audit log when it has ended. */
@@ -50,14 +67,8 @@ record SubjectRights(AccessControl access) {
                 (answer, thrown) ->
                     access.auditChange(
                         call.caller(),
-                        originOf(call, method),
+                        call.origin(method),
                         what,
                         thrown == null ? "OK" : Statuses.nameOf(Async.errorOf(thrown)))));
-  }
-
-  private static Origin originOf(CallContext call, MethodDescriptor<?, ?> method) {
-    return new Origin(
-        call.connection() instanceof SocketAddress address ? address : null,
-        method.getFullMethodName());
   }
 }

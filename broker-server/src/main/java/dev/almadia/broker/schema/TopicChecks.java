@@ -105,7 +105,11 @@ final class TopicChecks implements SchemaChecks {
 
     CompletableFuture<Pass> onPool(TopicTurns.Kind kind, CallContext call) {
       return turns
-          .run(topic.name(), kind, () -> submit(call.deadline()))
+          .run(
+              new TopicTurns.Line(call.caller().principal(), topic.name()),
+              kind,
+              0,
+              () -> submit(call.deadline()))
           .thenCompose(
               same ->
                   isDone

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.schema;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Multiset;
 import com.google.common.util.concurrent.MoreExecutors;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.FairShares;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -17,8 +21,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Shares threads between the schema work of topics. Topics take turns. Neither one topic nor all
- * slow topics together get every thread. Any thread.
+ * Shares threads between the schema work of topics. Principals take turns, and so do the topics of
+ * each. Neither one principal, one topic nor all slow topics together get every thread. Any thread.
+ *
+ * <p>A turn that needs heap counts it for its principal. One turn at a time may run without, so
+ * that a small or full bound refuses no record.
  */
 final class TopicTurns {
   /** A turn that lasts this long makes its topic slow. */
@@ -31,21 +38,27 @@ final class TopicTurns {
   enum Kind {
     /** It may run beside them. */
     PARALLEL,
-    /** It waits until those before it have ended. */
+    /** It runs alone, also among the turns of other principals. */
     SERIAL,
-    /** It is serial, and needs one of the places that the heap has for a record's JSON. */
-    CODING,
     /** It continues work for which one turn was too short, so it goes first. */
     CONTINUED
   }
 
+  /** The work of one principal on one topic. */
+  record Line(String principal, String topic) {}
+
   private static final class Turn {
+    final Line line;
     final Kind kind;
+    final long heapBytes;
     final CompletableFuture<Ok> started = new CompletableFuture<>();
     long startNanos;
     boolean isSlow;
+    boolean isUncounted;
 
-    Turn(Kind kind) {
+    Turn(Line line, Kind kind, long heapBytes) {
+      this.line = line;
+      this.heapBytes = heapBytes;
       this.kind = kind;
     }
   }
@@ -56,31 +69,33 @@ final class TopicTurns {
     boolean isSlow;
   }
 
-  private final int threads;
+  private final FairShares threads;
+  private final FairShares heap;
   private final LongSupplier nanoTime;
 
   /** Guards the fields below. It does not recurse when a turn ends at once. */
   private final Executor inOrder = MoreExecutors.newSequentialExecutor(Runnable::run);
 
-  /** The topics that have work. The one that has waited longest is first. */
-  private final Map<String, Topic> topics = new LinkedHashMap<>();
+  /** By principal, the topics that have work. Those that have waited longest are first. */
+  private final Map<String, Map<String, Topic>> principals = new LinkedHashMap<>();
 
   /** By the hash of a name, which may be long. Each entry costs a slow turn, so there are few. */
   private final Map<Integer, Long> slowUntilNanos = new HashMap<>();
 
-  private int codingsLeft;
-  private int running;
+  private final Multiset<String> runningTopics = HashMultiset.create();
+  private int runningUncounted;
   private int runningSlow;
 
-  TopicTurns(int threads, int codingsMax, LongSupplier nanoTime) {
-    this.threads = threads;
-    this.codingsLeft = codingsMax;
+  TopicTurns(int threads, FairShares heap, LongSupplier nanoTime) {
+    this.threads = new FairShares(threads);
+    this.heap = heap;
     this.nanoTime = nanoTime;
   }
 
   /** Starts work in its turn, which lasts until the work's future completes. */
-  <T> CompletableFuture<T> run(String name, Kind kind, Supplier<CompletableFuture<T>> work) {
-    Turn turn = new Turn(kind);
+  <T> CompletableFuture<T> run(
+      Line line, Kind kind, long heapBytes, Supplier<CompletableFuture<T>> work) {
+    Turn turn = new Turn(line, kind, heapBytes);
     CompletableFuture<T> result = new CompletableFuture<>();
     // The result completes first, so that its continuation is in line before the next turn starts.
     var unused =
@@ -93,15 +108,18 @@ final class TopicTurns {
                   } else {
                     result.completeExceptionally(thrown);
                   }
-                  inOrder.execute(() -> end(name, turn));
+                  inOrder.execute(() -> end(line, turn));
                 });
-    inOrder.execute(() -> add(name, turn));
+    inOrder.execute(() -> add(line, turn));
     return result;
   }
 
-  private void add(String name, Turn turn) {
-    Topic topic = topics.computeIfAbsent(name, absent -> new Topic());
-    topic.isSlow |= turn.kind == Kind.CONTINUED || wasSlowLately(name);
+  private void add(Line line, Turn turn) {
+    Topic topic =
+        principals
+            .computeIfAbsent(line.principal(), absent -> new LinkedHashMap<>())
+            .computeIfAbsent(line.topic(), absent -> new Topic());
+    topic.isSlow |= turn.kind == Kind.CONTINUED || wasSlowLately(line);
     if (turn.kind == Kind.CONTINUED) {
       topic.waiting.addFirst(turn);
     } else {
@@ -110,29 +128,35 @@ final class TopicTurns {
     startTurns();
   }
 
-  private void end(String name, Turn turn) {
+  private void end(Line line, Turn turn) {
     long nowNanos = nanoTime.getAsLong();
     long tookNanos = nowNanos - turn.startNanos;
     if (tookNanos >= TURN_NANOS) {
       slowUntilNanos.values().removeIf(untilNanos -> untilNanos - nowNanos <= 0);
-      slowUntilNanos.put(name.hashCode(), nowNanos + SLOW_FACTOR * tookNanos);
+      slowUntilNanos.put(line.hashCode(), nowNanos + SLOW_FACTOR * tookNanos);
     }
-    Topic topic = Objects.requireNonNull(topics.remove(name));
-    topic.isSlow = wasSlowLately(name);
+    Map<String, Topic> topics = Objects.requireNonNull(principals.remove(line.principal()));
+    Topic topic = Objects.requireNonNull(topics.remove(line.topic()));
+    topic.isSlow = wasSlowLately(line);
     count(topic, turn, -1);
     if (topic.running > 0 || !topic.waiting.isEmpty()) {
-      topics.put(name, topic);
+      topics.put(line.topic(), topic);
+    }
+    if (!topics.isEmpty()) {
+      principals.put(line.principal(), topics);
     }
     startTurns();
   }
 
-  private boolean wasSlowLately(String name) {
-    Long untilNanos = slowUntilNanos.get(name.hashCode());
+  private boolean wasSlowLately(Line line) {
+    Long untilNanos = slowUntilNanos.get(line.hashCode());
     return untilNanos != null && untilNanos - nanoTime.getAsLong() > 0;
   }
 
   private void startTurns() {
-    for (Iterator<Topic> next = topics.values().iterator(); running < threads && next.hasNext(); ) {
+    Iterator<Topic> next =
+        Iterables.concat(Iterables.transform(principals.values(), Map::values)).iterator();
+    while (threads.used() < threads.limit() && next.hasNext()) {
       Topic topic = next.next();
       while (!topic.waiting.isEmpty() && mayStart(topic)) {
         Turn turn = topic.waiting.remove();
@@ -145,20 +169,37 @@ final class TopicTurns {
   }
 
   private void count(Topic topic, Turn turn, int change) {
-    running += change;
+    threads.add(turn.line.principal(), change);
+    runningTopics.setCount(turn.line.topic(), runningTopics.count(turn.line.topic()) + change);
     topic.running += change;
     runningSlow += turn.isSlow ? change : 0;
-    codingsLeft -= turn.kind == Kind.CODING ? change : 0;
+    if (turn.isUncounted) {
+      runningUncounted += change;
+    } else if (turn.heapBytes > 0) {
+      heap.add(turn.line.principal(), change * turn.heapBytes);
+    }
   }
 
   private boolean mayStart(Topic topic) {
-    int share = Math.max(1, threads - 1);
+    Turn turn = topic.waiting.element();
+    String principal = turn.line.principal();
+    long share = Math.max(1, threads.limit() - 1);
     boolean hasRoom =
-        switch (topic.waiting.element().kind) {
-          case PARALLEL, CONTINUED -> topic.running == 0 || running < share;
-          case SERIAL -> topic.running == 0;
-          case CODING -> topic.running == 0 && codingsLeft > 0;
+        switch (turn.kind) {
+          case PARALLEL, CONTINUED -> topic.running == 0 || threads.used() < share;
+          case SERIAL -> !runningTopics.contains(turn.line.topic());
         };
-    return hasRoom && (!topic.isSlow || runningSlow < share);
+    // The turn must fit twice, so that the principal's writes still find room beside it.
+    turn.isUncounted =
+        turn.heapBytes > 0
+            && !FairShares.admits(
+                heap.limit(),
+                heap.used() + turn.heapBytes,
+                heap.heldBy(principal) + turn.heapBytes,
+                turn.heapBytes);
+    return hasRoom
+        && (!topic.isSlow || runningSlow < share)
+        && (!turn.isUncounted || runningUncounted == 0)
+        && (principal.isEmpty() || threads.admits(principal, 1));
   }
 }

@@ -87,9 +87,7 @@ public final class BrokerServices implements AutoCloseable {
     ControlParts parts = controlParts(config, running);
     SchemaLog schemaLog = new SchemaLog(leaders, parts, config.memory().schemaBytes());
     running.metadata().addListener(schemaLog);
-    schemas =
-        new SchemaServices(
-            running, schemaLog, config.memory().schemaBytes(), config.threads().readThreads());
+    schemas = new SchemaServices(running, schemaLog, config.threads().readThreads());
     catchUp = new CatchUpCheck(parts, config.timing().electionTimeoutMs());
     kafkaAdmin = new KafkaAdminCalls(parts);
     CoordinatorTopic coordinators = new CoordinatorTopic(parts);

@@ -4,6 +4,7 @@ package dev.almadia.broker.server;
 import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.DiskGuard;
 import dev.almadia.broker.cluster.HeardEnds;
+import dev.almadia.broker.cluster.MetadataShares;
 import dev.almadia.broker.cluster.StateTransfers;
 import dev.almadia.broker.cluster.WaitingBrokers;
 import dev.almadia.broker.cluster.membership.BrokerClocks;
@@ -116,6 +117,7 @@ public final class RunningBroker implements ControlContext {
   private final LocalPartitions partitions;
   private final PartitionManager manager;
   private final ReplicatedCommands<MetadataStateMachine, MetadataResult> metadataCommands;
+  private final MetadataShares metadataShares;
   private final DiskGuard disk;
   private final DiskWatch diskWatch;
   private final MembershipLoop membership;
@@ -218,6 +220,9 @@ public final class RunningBroker implements ControlContext {
     access = newAccessControl();
     forwarder = peers.forwarder().withCallers(access);
     barrier = new MetadataBarrier(this, router, forwarder);
+    metadataShares =
+        new MetadataShares(memory, config.limits().maxPartitions(), this::appendMetadata);
+    metadata.addListener(metadataShares);
     metadata.addListener(manager);
     metadata.addListener(new MetadataObserver());
     metadata.addListener(new CatchUpThrottle(node, config.limits().catchUpBytesPerSecond()));
@@ -638,7 +643,11 @@ public final class RunningBroker implements ControlContext {
   }
 
   @Override
-  public CompletableFuture<MetadataResult> proposeMetadata(MetadataCommand command) {
+  public MetadataShares metadataShares() {
+    return metadataShares;
+  }
+
+  private CompletableFuture<MetadataResult> appendMetadata(MetadataCommand command) {
     return metadataCommands.propose(
         MetadataImage.METADATA_GROUP, command.getSerializedSize(), unused -> command.toByteArray());
   }

@@ -3,6 +3,7 @@ package dev.almadia.broker.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.core.FairShares;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,7 +13,10 @@ import org.junit.jupiter.api.Test;
 
 class TopicTurnsTest {
   private long nowNanos;
-  private TopicTurns turns = new TopicTurns(3, 1, () -> nowNanos);
+  private final FairShares heap = new FairShares(100);
+  private String principal = FairShares.NOBODY;
+  private long heapBytes;
+  private TopicTurns turns = new TopicTurns(3, heap, () -> nowNanos);
 
   /** By name, whose first letter is the topic. */
   private final Map<String, CompletableFuture<String>> running = new LinkedHashMap<>();
@@ -21,8 +25,9 @@ class TopicTurnsTest {
     for (String name : names) {
       var unused =
           turns.run(
-              name.substring(0, 1),
+              new TopicTurns.Line(principal, name.substring(0, 1)),
               kind,
+              heapBytes,
               () -> running.computeIfAbsent(name, absent -> new CompletableFuture<>()));
     }
   }
@@ -60,7 +65,9 @@ class TopicTurnsTest {
 
   @Test
   void codingWaitsForRoomInTheHeapAndHoldsUpNoOtherWork() {
-    add(TopicTurns.Kind.CODING, "a1", "a2", "b1");
+    heapBytes = 60;
+    add(TopicTurns.Kind.SERIAL, "a1", "a2", "b1");
+    heapBytes = 0;
     add(TopicTurns.Kind.SERIAL, "c1");
     assertThat(running).containsOnlyKeys("a1", "c1");
     end("a1");
@@ -77,7 +84,7 @@ class TopicTurnsTest {
 
   @Test
   void topicsAlternateOnOneThreadAndBegunWorkGoesFirst() {
-    turns = new TopicTurns(1, 1, () -> nowNanos);
+    turns = new TopicTurns(1, heap, () -> nowNanos);
     add(TopicTurns.Kind.PARALLEL, "a1", "a2", "b1", "b2");
     add(TopicTurns.Kind.CONTINUED, "a0");
     for (String name : List.of("a1", "b1", "a0", "b2", "a2")) {
@@ -101,8 +108,9 @@ class TopicTurnsTest {
     while (failed.size() < 10_000) {
       failed.add(
           turns.run(
-              "a",
+              new TopicTurns.Line(principal, "a"),
               TopicTurns.Kind.SERIAL,
+              0,
               () -> {
                 throw new IllegalStateException("planted");
               }));
@@ -111,5 +119,36 @@ class TopicTurnsTest {
     end("a1");
     assertThat(failed).allMatch(CompletableFuture::isCompletedExceptionally);
     assertThat(running).containsOnlyKeys("a2");
+  }
+
+  @Test
+  void codingCountsItsHeapWhileItRunsAndOneTurnMayExceedIt() {
+    heapBytes = 40;
+    add(TopicTurns.Kind.SERIAL, "a1", "b1", "c1");
+    assertThat(running).containsOnlyKeys("a1", "b1");
+    assertThat(heap.used()).isEqualTo(40);
+    List.of("a1", "b1", "c1").forEach(this::end);
+    assertThat(heap.used()).isZero();
+  }
+
+  @Test
+  void aPrincipalWithManyTopicsLeavesTheLastThreadToAnother() {
+    principal = "ads";
+    add(TopicTurns.Kind.PARALLEL, "a1", "b1", "c1");
+    principal = "shop";
+    add(TopicTurns.Kind.PARALLEL, "d1");
+    assertThat(running).containsOnlyKeys("a1", "b1", "d1");
+  }
+
+  @Test
+  void principalsAlternateInSerialWork() {
+    principal = "ads";
+    add(TopicTurns.Kind.SERIAL, "a1", "a3", "a5");
+    principal = "shop";
+    add(TopicTurns.Kind.SERIAL, "a2", "a4");
+    for (String name : List.of("a1", "a2", "a3", "a4", "a5")) {
+      assertThat(running).containsOnlyKeys(name);
+      end(name);
+    }
   }
 }

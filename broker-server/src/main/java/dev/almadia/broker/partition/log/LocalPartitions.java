@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import dev.almadia.broker.config.CacheSize;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.features.Feature;
@@ -24,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 /** The replicas of partitions on this broker, and what they share. Any thread. */
 public final class LocalPartitions {
   private static final long UNFINISHED_BYTES_MAX = 16 << 20;
-  private static final long POOLED_BYTES_MAX = 64 << 20;
 
   /**
    * The partitions use these parts of the broker.
@@ -51,8 +51,7 @@ public final class LocalPartitions {
   final ProduceMeters meters;
   final MemoryPressure pressure;
   final UnfinishedEntries unfinished = new UnfinishedEntries(UNFINISHED_BYTES_MAX);
-  private final ArrayPool arrays =
-      new ArrayPool(Math.min(POOLED_BYTES_MAX, Runtime.getRuntime().maxMemory() / 16));
+  private final ArrayPool arrays;
   private final ReadPool filterLane;
   private final DamagedLogs damage;
   private final PartitionTransactions transactions;
@@ -66,6 +65,7 @@ public final class LocalPartitions {
     this.parts = parts;
     this.limits = limits;
     pressure = new MemoryPressure(broker);
+    arrays = new ArrayPool(CacheSize.READ_ARRAYS.bytes(broker.memory()));
     meters = new ProduceMeters(broker.meters());
     filterLane =
         new ReadPool(broker.brokerId(), task -> broker.readPool().executor().execute(task))

@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.log;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import dev.almadia.broker.config.CacheSize;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.tier.Bucket;
@@ -19,7 +20,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
  * The segment files of this broker, its object store, and the memory for their indexes. Any thread.
  */
 public final class LocalSegments {
-  private static final long CACHE_BYTES_MAX = 64 << 20;
   private static final int CHUNK_BYTES_MIN = 256;
 
   /** Something in memory that can be made again. */
@@ -39,23 +39,13 @@ public final class LocalSegments {
   private final Bucket bucket;
 
   /** Indexes of segments, and the keys of logs. The least recently used is dropped. */
-  final Cache<Object, Cached> cache =
-      CacheBuilder.newBuilder()
-          .concurrencyLevel(1)
-          .maximumWeight(CACHE_BYTES_MAX)
-          .<Object, Cached>weigher((key, value) -> value.memoryBytes())
-          .removalListener(
-              removal -> {
-                if (removal.wasEvicted() && removal.getValue() != null) {
-                  removal.getValue().evicted();
-                }
-              })
-          .build();
+  final Cache<Object, Cached> cache;
 
   /** Finds the files that are on the disk. */
   public LocalSegments(
       BrokerContext broker, SegmentFiles files, SegmentLimits limits, Bucket bucket) {
     MeterRegistry meters = broker.meters();
+    this.cache = newCache(CacheSize.INDEXES_AND_KEYS.bytes(broker.memory()));
     this.bucket = bucket;
     this.ranges = new RangeCache(broker, bucket, Math.max(CHUNK_BYTES_MIN, limits.blockBytes()));
     this.lostObjects = Metric.OBJECTS_LOST.counter(meters);
@@ -66,6 +56,21 @@ public final class LocalSegments {
     Metric.SEGMENTS.read(
         meters, this, all -> all.shelves.values().stream().mapToInt(SegmentShelf::size).sum());
     Metric.SEGMENT_BYTES.read(meters, this, LocalSegments::bytes);
+  }
+
+  /** The newest entry stays even if it exceeds the limit alone. */
+  private static Cache<Object, Cached> newCache(long bytesMax) {
+    return CacheBuilder.newBuilder()
+        .concurrencyLevel(1)
+        .maximumWeight(bytesMax)
+        .<Object, Cached>weigher((key, value) -> (int) Math.min(bytesMax, value.memoryBytes()))
+        .removalListener(
+            removal -> {
+              if (removal.wasEvicted() && removal.getValue() != null) {
+                removal.getValue().evicted();
+              }
+            })
+        .build();
   }
 
   public SegmentFiles files() {

@@ -26,6 +26,20 @@ public record Change<T>(List<Record> records, T result) {
     return new Change<>(List.of(), result);
   }
 
+  /** Lets the new rows count for a principal. A row that is replaced keeps its owner. */
+  public Change<T> ownedBy(String principal, Registry before) {
+    return new Change<>(
+        records.stream()
+            .map(row -> Rows.withOwner(row, before.ownerOf(row).orElse(principal)))
+            .toList(),
+        result);
+  }
+
+  /** Negative if the registry shrinks. */
+  public long growthBytes(Registry before) {
+    return before.with(records).totals().bytes() - before.totals().bytes();
+  }
+
   /** Refuses a change that fits no batch, or that grows the registry beyond its limit. */
   public Decision<Change<T>> within(Registry before, long bytesMax) {
     if (records.stream().mapToLong(row -> (long) row.getSerializedSize() + FRAME_BYTES).sum()
@@ -33,8 +47,8 @@ public record Change<T>(List<Record> records, T result) {
       return Decision.refuse(
           SchemaErrors.limit("bytes in one change", BYTES_MAX, "change fewer versions at a time"));
     }
-    long bytes = before.with(records).totals().bytes();
-    return bytes > bytesMax && bytes > before.totals().bytes()
+    long bytes = growthBytes(before);
+    return bytes > 0 && before.totals().bytes() + bytes > bytesMax
         ? Decision.refuse(
             SchemaErrors.limit(
                 "bytes of schemas",

@@ -188,7 +188,7 @@ public final class Compatibilities {
                 + version.getKey()
                 + " may be misread: "
                 + SchemaErrors.line(change.get())
-                + ", or use a new topic and subject"
+                + ", or use a new topic and subject. An administrator can see and change that topic"
                 + (version.getValue().getDeleted()
                     ? ". If no record has that soft-deleted version, delete it permanently"
                     : ""));

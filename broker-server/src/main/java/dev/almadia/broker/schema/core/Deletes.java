@@ -116,7 +116,9 @@ public final class Deletes {
                             + SchemaErrors.quoted(name)
                             + "; delete its versions "
                             + (request.getPermanent() ? "permanently " : "")
-                            + "first")))
+                            + "first. 'almadia schemas list --id "
+                            + referrer.getId()
+                            + "' shows those that you may read; ask an administrator about the others")))
         .orElse(Decision.accept(versions));
   }
 

@@ -87,6 +87,11 @@ public record LogState(
         endsInLoss && records.isEmpty());
   }
 
+  /** Keeps what {@link #hasSameEnd} needs, and lets the registry become garbage. */
+  public LogState withoutRows() {
+    return new LogState(position, Registry.EMPTY, marks, lastMark, endsInLoss);
+  }
+
   LogState afterLoss() {
     return new LogState(position, registry, marks, lastMark, true);
   }

@@ -5,7 +5,6 @@ import com.google.common.base.Suppliers;
 import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.BucketMap;
@@ -19,11 +18,13 @@ import dev.almadia.v1.SubjectConfig;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -37,10 +38,12 @@ public final class Registry {
           BucketMap.empty(),
           BucketMap.empty(),
           BucketMap.empty(),
-          new Totals(0, 0, 0, 0));
+          new Accounts(new Totals(0, 0, 0, 0), BucketMap.empty(), Map.of()));
 
   /** The heap that a row takes besides its bytes. */
-  private static final int ROW_BYTES = 400;
+  private static final int ROW_BYTES = 600;
+
+  private static final int REFERENCE_BYTES = 150;
 
   /**
    * Sums over all rows.
@@ -52,6 +55,11 @@ public final class Registry {
    */
   public record Totals(int maxId, int schemas, int subjects, long bytes) {}
 
+  /** What one row counts, and for whom. */
+  private record Charge(String owner, long bytes) {}
+
+  private record Accounts(Totals totals, BucketMap<Charge> byKey, Map<String, Long> bytesByOwner) {}
+
   private final BucketMap<StoredSchema> schemas;
 
   /** Ids by GUID and by normal identity, which have different lengths. */
@@ -59,7 +67,7 @@ public final class Registry {
 
   private final BucketMap<Subject> subjects;
   private final BucketMap<SubjectConfig> configs;
-  private final Totals totals;
+  private final Accounts accounts;
   private final Supplier<List<String>> subjectNames;
 
   private Registry(
@@ -67,17 +75,28 @@ public final class Registry {
       BucketMap<List<Integer>> ids,
       BucketMap<Subject> subjects,
       BucketMap<SubjectConfig> configs,
-      Totals totals) {
+      Accounts accounts) {
     this.schemas = schemas;
     this.ids = ids;
     this.subjects = subjects;
     this.configs = configs;
-    this.totals = totals;
+    this.accounts = accounts;
     this.subjectNames = Suppliers.memoize(subjects::sortedKeys);
   }
 
   public Totals totals() {
-    return totals;
+    return accounts.totals();
+  }
+
+  /** The bytes of {@link #totals}, by the principal that has added each row. */
+  public Map<String, Long> bytesByOwner() {
+    return accounts.bytesByOwner();
+  }
+
+  /** The owner of the row that a record replaces; empty if the row is new. */
+  Optional<String> ownerOf(Record row) {
+    return Optional.ofNullable(accounts.byKey().get(row.getKey().toStringUtf8()))
+        .map(Charge::owner);
   }
 
   /** Null if the id was never given, or its schema was permanently deleted. */
@@ -188,7 +207,7 @@ public final class Registry {
    */
   public Iterable<Record> records() {
     return Iterables.concat(
-        totals.maxId() == 0 ? List.<Record>of() : List.of(Rows.maxId(totals.maxId())),
+        totals().maxId() == 0 ? List.<Record>of() : List.of(Rows.maxId(totals().maxId())),
         () -> schemas.sorted().map(Rows::schema).iterator(),
         () -> subjects().flatMap(Registry::recordsOf).iterator(),
         () -> configs.sorted().map(Rows::config).iterator());
@@ -209,7 +228,7 @@ public final class Registry {
     Edit edit = new Edit(this);
     for (Record record : records) {
       try {
-        edit.apply(record.getKey().toStringUtf8(), record.hasValue() ? record.getValue() : null);
+        edit.apply(record);
       } catch (InvalidProtocolBufferException | IndexOutOfBoundsException e) {
         throw new IllegalArgumentException("a row of the registry is malformed", e);
       }
@@ -232,6 +251,8 @@ public final class Registry {
     private final BucketMap.Draft<Subject> subjects;
     private final BucketMap.Draft<SubjectConfig> configs;
     private final Map<String, NavigableMap<Integer, StoredVersion>> changed = new LinkedHashMap<>();
+    private final BucketMap.Draft<Charge> charges;
+    private final Map<String, Long> bytesByOwner;
     private int maxId;
     private int schemaCount;
     private int subjectCount;
@@ -242,15 +263,24 @@ public final class Registry {
       ids = from.ids.draft();
       subjects = from.subjects.draft();
       configs = from.configs.draft();
-      maxId = from.totals.maxId();
-      schemaCount = from.totals.schemas();
-      subjectCount = from.totals.subjects();
-      bytes = from.totals.bytes();
+      charges = from.accounts.byKey().draft();
+      bytesByOwner = new HashMap<>(from.bytesByOwner());
+      maxId = from.totals().maxId();
+      schemaCount = from.totals().schemas();
+      subjectCount = from.totals().subjects();
+      bytes = from.totals().bytes();
     }
 
-    void apply(String key, @Nullable ByteString value) throws InvalidProtocolBufferException {
+    void apply(Record row) throws InvalidProtocolBufferException {
+      String key = row.getKey().toStringUtf8();
+      ByteString value = row.hasValue() ? row.getValue() : null;
+      // A soft delete or another mode must fit into a full registry, so only a schema's value
+      // counts.
+      long rowBytes = ROW_BYTES + 2L * row.getKey().size();
       if (key.startsWith(Rows.SCHEMA) && value != null) {
-        setSchema(key, StoredSchema.parseFrom(value));
+        StoredSchema schema = StoredSchema.parseFrom(value);
+        setSchema(schema);
+        rowBytes += value.size() + (long) REFERENCE_BYTES * schema.getReferencesCount();
       } else if (key.startsWith(Rows.VERSION)) {
         setVersion(key, value == null ? null : StoredVersion.parseFrom(value));
       } else if (key.startsWith(Rows.CONFIG)) {
@@ -259,22 +289,33 @@ public final class Registry {
             value == null
                 ? null
                 : SubjectConfig.parseFrom(value).toBuilder().setSubject(subject).build();
-        bytes += weight(key, config) - weight(key, configs.set(subject, config));
+        configs.set(subject, config);
       } else if (key.equals(Rows.MAX_ID) && value != null) {
         maxId = Math.max(maxId, StoredMaxId.parseFrom(value).getMaxId());
+        return;
       } else {
         throw new IllegalArgumentException(
             "the registry has the unknown row '" + SafeText.of(key) + "'");
       }
+      Charge charge = value == null ? null : new Charge(Rows.ownerOf(row), rowBytes);
+      count(charges.set(key, charge), -1);
+      count(charge, 1);
     }
 
-    private void setSchema(String key, StoredSchema schema) {
+    private void count(@Nullable Charge charge, int sign) {
+      if (charge != null) {
+        bytes += sign * charge.bytes();
+        bytesByOwner.merge(charge.owner(), sign * charge.bytes(), Long::sum);
+        bytesByOwner.remove(charge.owner(), 0L);
+      }
+    }
+
+    private void setSchema(StoredSchema schema) {
       StoredSchema old = schemas.set(Integer.toString(schema.getId()), schema);
       if (old != null) {
         index(old, false);
       }
       index(schema, true);
-      bytes += weight(key, schema) - weight(key, old);
       maxId = Math.max(maxId, schema.getId());
     }
 
@@ -296,19 +337,12 @@ public final class Registry {
       int number = Integer.parseInt(key, Rows.VERSION.length(), slash, 10);
       NavigableMap<Integer, StoredVersion> versions =
           changed.computeIfAbsent(key.substring(slash + 1), this::copyOfVersions);
-      StoredVersion old = version == null ? versions.remove(number) : versions.put(number, version);
-      // A soft delete must fit into a full registry, so the value does not count.
-      bytes +=
-          ((version == null ? 0 : 1) - (old == null ? 0 : 1)) * (long) (ROW_BYTES + key.length());
+      versions.compute(number, (same, old) -> version);
     }
 
     private NavigableMap<Integer, StoredVersion> copyOfVersions(String name) {
       Subject subject = subjects.get(name);
       return subject == null ? new TreeMap<>() : new TreeMap<>(subject.versions());
-    }
-
-    private static long weight(String key, @Nullable Message value) {
-      return value == null ? 0 : (long) ROW_BYTES + key.length() + value.getSerializedSize();
     }
 
     Registry build() {
@@ -322,7 +356,10 @@ public final class Registry {
           ids.build(),
           subjects.build(),
           configs.build(),
-          new Totals(maxId, schemaCount, subjectCount, bytes));
+          new Accounts(
+              new Totals(maxId, schemaCount, subjectCount, bytes),
+              charges.build(),
+              Collections.unmodifiableMap(bytesByOwner)));
     }
 
     private static int live(@Nullable Subject subject) {

@@ -3,9 +3,11 @@ package dev.almadia.broker.schema.core;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.internal.v1.StoredMaxId;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
+import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SubjectConfig;
 import java.util.ArrayList;
@@ -23,6 +25,7 @@ final class Rows {
   static final String CONFIG = "config/";
   static final String MAX_ID = "max-id";
 
+  private static final String OWNER = "owner";
   private static final int PAGE_BYTES = 2 << 20;
 
   private Rows() {}
@@ -63,6 +66,23 @@ final class Rows {
       return key.substring(key.indexOf('/', VERSION.length()) + 1);
     }
     return key.startsWith(CONFIG) ? key.substring(CONFIG.length()) : "";
+  }
+
+  /** The owner is a header, so exports and backups, which are made from the values, name nobody. */
+  static Record withOwner(Record row, String owner) {
+    return owner.isEmpty() || !row.hasValue()
+        ? row
+        : row.toBuilder()
+            .addHeaders(Header.newBuilder().setKey(OWNER).setValue(ByteString.copyFromUtf8(owner)))
+            .build();
+  }
+
+  static String ownerOf(Record row) {
+    return row.getHeadersList().stream()
+        .filter(header -> header.getKey().equals(OWNER))
+        .map(header -> header.getValue().toStringUtf8().intern())
+        .findFirst()
+        .orElse(FairShares.NOBODY);
   }
 
   /** Takes the next rows, as many as suit one response or one change. */

@@ -12,6 +12,7 @@ import java.util.List;
 /** The errors of the registry. Each has the error_code of Confluent's API as {@link #CODE}. */
 public final class SchemaErrors {
   public static final String CODE = "registry_code";
+  public static final int LIMIT_CODE = 42209;
 
   /** A library's message may quote a whole schema. */
   private static final int PROBLEM_CHARS = 500;
@@ -102,7 +103,7 @@ public final class SchemaErrors {
   static BrokerError limit(String resource, long limit, String remedy) {
     return of(
             ErrorReason.ERROR_REASON_SCHEMA_LIMIT,
-            42209,
+            LIMIT_CODE,
             "The change would exceed the limit of " + limit + " " + resource + "; " + remedy)
         .with("resource", resource)
         .with("limit", limit);
