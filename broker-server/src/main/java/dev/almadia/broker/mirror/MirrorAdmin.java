@@ -16,6 +16,7 @@ import dev.almadia.broker.mirror.core.MirrorStatus;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.internal.v1.BrokerMirrorServiceGrpc;
 import dev.almadia.internal.v1.CheckSourceRequest;
 import dev.almadia.internal.v1.CheckSourceResponse;
@@ -30,6 +31,7 @@ import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.MirrorTopicState;
 import dev.almadia.v1.UpdateMirrorRequest;
 import dev.almadia.v1.UpdateMirrorResponse;
+import io.grpc.Context;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -49,7 +51,7 @@ final class MirrorAdmin {
     this.controller = controller;
   }
 
-  CompletableFuture<CreateMirrorResponse> create(CreateMirrorRequest request) {
+  CompletableFuture<CreateMirrorResponse> create(CreateMirrorRequest request, Context call) {
     Features.check(Feature.MIRRORS, context.image()).require();
     Mirror.Builder asked = request.getMirror().toBuilder();
     if (!asked.hasWhole()) {
@@ -75,7 +77,8 @@ final class MirrorAdmin {
                                       store(
                                               request.toBuilder().setMirror(mirror).build(),
                                               0,
-                                              source)
+                                              source,
+                                              call)
                                           .thenApply(
                                               response ->
                                                   response
@@ -84,7 +87,7 @@ final class MirrorAdmin {
             });
   }
 
-  CompletableFuture<UpdateMirrorResponse> update(UpdateMirrorRequest request) {
+  CompletableFuture<UpdateMirrorResponse> update(UpdateMirrorRequest request, Context call) {
     StoredMirror old = MirrorSpecs.find(context.image(), request.getMirror().getMirror()).value();
     Mirror mirror = merge(old.getMirror(), request.getMirror());
     var response = UpdateMirrorResponse.newBuilder().setMirror(mirror);
@@ -105,21 +108,28 @@ final class MirrorAdmin {
                     .once(
                         mirror,
                         source ->
-                            copyAnew(request, old.toBuilder().setMirror(mirror).build(), source)
-                                .thenCompose(ok -> store(whole, old.getRevision(), source))))
+                            copyAnew(
+                                    request,
+                                    old.toBuilder().setMirror(mirror).build(),
+                                    source,
+                                    call)
+                                .thenCompose(ok -> store(whole, old.getRevision(), source, call))))
         .thenApply(
             stored ->
                 response.addAllTopics(takesTopics ? stored.getTopicsList() : List.of()).build());
   }
 
   private CompletableFuture<Decision.Ok> copyAnew(
-      UpdateMirrorRequest request, StoredMirror stored, MirrorSource source) {
+      UpdateMirrorRequest request, StoredMirror stored, MirrorSource source, Context call) {
     if (!request.hasCopyAnew()) {
       return CompletableFuture.completedFuture(Decision.Ok.OK);
     }
     MirrorSync sync = controller.syncOf(stored.getMirror().getMirror());
     return sync.turns.run(
-        () -> new Adoption(context, stored, source).copyAnew(request.getCopyAnew()));
+        () ->
+            Async.ifAccepted(
+                CallRights.check(call),
+                ok -> new Adoption(context, stored, source).copyAnew(request.getCopyAnew())));
   }
 
   CompletableFuture<DeleteMirrorResponse> delete(DeleteMirrorRequest request) {
@@ -152,7 +162,8 @@ final class MirrorAdmin {
 
   /** Stores a mirror, and runs its next round of topics. */
   private CompletableFuture<CreateMirrorResponse.Builder> store(
-      CreateMirrorRequest request, long revision, MirrorSource source) {
+      CreateMirrorRequest request, long revision, MirrorSource source, Context call) {
+    CallRights.check(call).require();
     String name = request.getMirror().getMirror();
     TopicRound first = new TopicRound(context, source, request.getValidateOnly());
     return first

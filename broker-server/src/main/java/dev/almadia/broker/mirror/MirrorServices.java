@@ -94,12 +94,12 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
             atLeader(
                 MirrorServiceGrpc.getCreateMirrorMethod(),
                 Forwarder.Effect.WRITE,
-                (request, call) -> admin.create(request)))
+                (request, call) -> admin.create(request, call.context())))
         .addMethod(
             atLeader(
                 MirrorServiceGrpc.getUpdateMirrorMethod(),
                 Forwarder.Effect.WRITE,
-                (request, call) -> admin.update(request)))
+                (request, call) -> admin.update(request, call.context())))
         .addMethod(
             atLeader(
                 MirrorServiceGrpc.getDeleteMirrorMethod(),

@@ -13,6 +13,7 @@ import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.MirrorStatus;
 import dev.almadia.broker.mirror.core.PromotionGate;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.security.Visibility;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.codec.text.Quantities;
@@ -235,9 +236,10 @@ final class Promotion {
     if (!look.isBlocked()) {
       unblockBy = context.broker().deadlineAfter(BLOCKED_MS);
     }
-    if (isReady && !call.isCancelled()) {
+    boolean isOver = call.isCancelled() || CallRights.check(call).isRefused();
+    if (isReady && !isOver) {
       promote(look);
-    } else if (call.isCancelled() || deadline.isExpired() || unblockBy.isExpired()) {
+    } else if (isOver || deadline.isExpired() || unblockBy.isExpired()) {
       giveUp(look);
     } else {
       Async.schedule(context.broker(), this::poll, POLL_MS);

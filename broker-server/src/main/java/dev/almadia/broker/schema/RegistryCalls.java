@@ -43,6 +43,7 @@ import dev.almadia.broker.schema.core.SchemaQueries;
 import dev.almadia.broker.schema.core.SubjectConfigs;
 import dev.almadia.broker.schema.core.SubjectNames;
 import dev.almadia.broker.schema.core.SubjectUse;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.v1.CheckCompatibilityRequest;
 import dev.almadia.v1.CheckCompatibilityResponse;
@@ -307,7 +308,7 @@ final class RegistryCalls {
                 .map(one -> rights.checkRead(call, getImportSchemasMethod(), "", one.getSchema()))
                 .filter(Decision::isRefused)
                 .findFirst()
-                .orElseGet(() -> rights.checkAdmin(call, getImportSchemasMethod()));
+                .orElse(Decision.ok());
     return request.getValidateOnly()
         ? read(allowed.get(), request, call, dryRun(call, rule))
         : Async.ifAccepted(allowed.get(), ok -> change(request, call, allowed, rule));
@@ -349,7 +350,8 @@ final class RegistryCalls {
       Function<Registry, Decision<Change<T>>> rule) {
     Function<Registry, Decision<Change<T>>> checked =
         registry ->
-            (broker.access().isEnforced() ? allowed.get() : Decision.ok())
+            CallRights.check(call.context())
+                .then(ok -> broker.access().isEnforced() ? allowed.get() : Decision.ok())
                 .then(ok -> bounded(call.caller(), rule, registry));
     return work.admit(
         request,

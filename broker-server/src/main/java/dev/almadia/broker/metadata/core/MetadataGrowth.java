@@ -2,6 +2,7 @@
 package dev.almadia.broker.metadata.core;
 
 import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
 import dev.almadia.broker.core.FairShares;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import java.util.Map;
@@ -25,7 +26,7 @@ public record MetadataGrowth(Map<String, Long> bytes, Map<String, Long> partitio
   private static final long PARTITION_BYTES = 320;
   private static final long LABEL_BYTES = 120;
   private static final long QUEUE_BYTES = 160;
-  private static final long START_BYTES = 48;
+  private static final long START_BYTES = 56;
   private static final int TOPIC_SETTINGS_BYTES = 128;
   private static final int GROUP_SETTINGS_BYTES = 300;
 
@@ -65,7 +66,8 @@ public record MetadataGrowth(Map<String, Long> bytes, Map<String, Long> partitio
     if (before == after) {
       return;
     }
-    var old = Iterators.peekingIterator(before.entrySet().iterator());
+    PeekingIterator<Map.Entry<String, V>> old =
+        Iterators.peekingIterator(before.entrySet().iterator());
     after.forEach(
         (name, value) -> {
           while (old.hasNext()

@@ -41,7 +41,7 @@ public final class Registry {
           new Accounts(new Totals(0, 0, 0, 0), BucketMap.empty(), Map.of()));
 
   /** The heap that a row takes besides its bytes. */
-  private static final int ROW_BYTES = 600;
+  private static final int ROW_BYTES = 640;
 
   private static final int REFERENCE_BYTES = 150;
 
