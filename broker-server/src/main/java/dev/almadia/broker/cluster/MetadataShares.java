@@ -74,7 +74,7 @@ public final class MetadataShares implements MetadataListener {
       return log.apply(command);
     }
     synchronized (this) {
-      Decision<Ok> room = check(growth, command, mayFill);
+      Decision<Ok> room = check(image, growth, command, mayFill);
       if (room.isRefused()) {
         return Async.refused(room.error());
       }
@@ -88,7 +88,7 @@ public final class MetadataShares implements MetadataListener {
   /** Says what {@link #propose} would. */
   Decision<Ok> validate(MetadataImage image, MetadataCommand command, boolean mayFill) {
     MetadataGrowth growth = growthOf(image, command);
-    return growth.allBytes() <= 0 ? Decision.ok() : check(growth, command, mayFill);
+    return growth.allBytes() <= 0 ? Decision.ok() : check(image, growth, command, mayFill);
   }
 
   /** All other commands need an operator, and their state has fixed limits. */
@@ -106,7 +106,14 @@ public final class MetadataShares implements MetadataListener {
         : NONE;
   }
 
-  private Decision<Ok> check(MetadataGrowth growth, MetadataCommand command, boolean mayFill) {
+  private Decision<Ok> check(
+      MetadataImage image, MetadataGrowth growth, MetadataCommand command, boolean mayFill) {
+    return LaneLimit.check(memory, image, command.getAddPartitions())
+        .then(ok -> checkShares(growth, command, mayFill));
+  }
+
+  private Decision<Ok> checkShares(
+      MetadataGrowth growth, MetadataCommand command, boolean mayFill) {
     // Only one principal gains by a command.
     var gain = Collections.max(growth.bytes().entrySet(), Map.Entry.comparingByValue());
     String owner = gain.getKey();

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import com.google.common.collect.Iterators;
-import com.google.common.collect.PeekingIterator;
 import dev.almadia.broker.core.FairShares;
 import dev.almadia.internal.v1.StoredQueueGroup;
+import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -66,22 +65,21 @@ public record MetadataGrowth(Map<String, Long> bytes, Map<String, Long> partitio
     if (before == after) {
       return;
     }
-    PeekingIterator<Map.Entry<String, V>> old =
-        Iterators.peekingIterator(before.entrySet().iterator());
+    var old = new ArrayDeque<>(before.entrySet());
     after.forEach(
         (name, value) -> {
-          while (old.hasNext()
-              && old.peek().getValue() != value
-              && old.peek().getKey().compareTo(name) <= 0) {
-            changed.accept(old.next().getValue(), -1);
+          while (!old.isEmpty()
+              && old.element().getValue() != value
+              && old.element().getKey().compareTo(name) <= 0) {
+            changed.accept(old.remove().getValue(), -1);
           }
-          if (old.hasNext() && old.peek().getValue() == value) {
-            old.next();
+          if (!old.isEmpty() && old.element().getValue() == value) {
+            old.remove();
           } else {
             changed.accept(value, 1);
           }
         });
-    old.forEachRemaining(removed -> changed.accept(removed.getValue(), -1));
+    old.forEach(removed -> changed.accept(removed.getValue(), -1));
   }
 
   private static long bytesOf(TopicImage topic) {
