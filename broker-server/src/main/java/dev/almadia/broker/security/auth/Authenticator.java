@@ -109,7 +109,7 @@ public final class Authenticator implements AutoCloseable {
 
   /**
    * Returns the caller, {@link Caller#ANONYMOUS} without credentials, or fails with a {@link
-   * BrokerException}. The future is already complete, except for a new JWT, a password and a
+   * BrokerException}. The future is already complete, except for a new JWT or password, and a
    * refusal.
    *
    * @param authorization the header's value
@@ -226,7 +226,7 @@ public final class Authenticator implements AutoCloseable {
       }
       if (isBasic(authorization) && access.get().passwordCount() > 0) {
         String[] pair = pairOf(authorization);
-        return passwords.check(pair[0], pair[1], delay.isSuspect(AuditLog.hostOf(address)));
+        return passwords.check(pair[0], pair[1], AuditLog.hostOf(address));
       }
       String token = tokenOf(authorization);
       if (token.startsWith(ApiTokens.PREFIX)) {
@@ -235,7 +235,7 @@ public final class Authenticator implements AutoCloseable {
       if (jwts == null) {
         throw CredentialProblem.JWT_NOT_ENABLED.exception();
       }
-      return jwts.verify(token, () -> delay.isSuspect(AuditLog.hostOf(address)));
+      return jwts.verify(token, AuditLog.hostOf(address));
     } catch (BrokerException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -33,7 +33,7 @@ final class FailureDelay {
   }
 
   /** Whether the address has used up this minute's failures. */
-  synchronized boolean isSuspect(String host) {
+  private boolean isSuspect(String host) {
     if (runtime.monotonicMs() >= minuteEndMs) {
       minuteEndMs = runtime.monotonicMs() + MINUTE_MS;
       failures.clear();

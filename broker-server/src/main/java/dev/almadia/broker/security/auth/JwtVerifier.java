@@ -23,6 +23,8 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.security.FairExecutor;
 import dev.almadia.broker.security.SecurityRuntime;
 import dev.almadia.v1.ErrorReason;
 import java.nio.charset.StandardCharsets;
@@ -34,8 +36,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,10 +51,9 @@ final class JwtVerifier {
   /** The allowed difference between the clocks of issuer and broker. */
   static final long LEEWAY_MS = 60_000;
 
-  /** An address that sends many wrong credentials gets only these places in the queue. */
-  static final int SUSPECT_PENDING_MAX = 16;
+  /** Hosts share these places in the queue, and take turns on the worker. */
+  static final int PENDING_MAX = 2_000;
 
-  private static final int PENDING_MAX = 2_000;
   private static final int REMEMBERED_MAX = 10_000;
   private static final int RSA_BITS_MIN = 2048;
   private static final Set<JWSAlgorithm> ALGORITHMS =
@@ -65,9 +64,9 @@ final class JwtVerifier {
 
   private final SecurityConfig.Jwt config;
   private final SigningKeys keys;
-  private final Executor worker;
+  private final FairExecutor turns;
   private final SecurityRuntime runtime;
-  private final AtomicInteger pending = new AtomicInteger();
+  private final FairShares pending = new FairShares(PENDING_MAX);
   private final Map<HashCode, Verified> remembered =
       CacheBuilder.newBuilder().maximumSize(REMEMBERED_MAX).<HashCode, Verified>build().asMap();
 
@@ -75,26 +74,25 @@ final class JwtVerifier {
       SecurityConfig.Jwt config, SigningKeys keys, Executor worker, SecurityRuntime runtime) {
     this.config = config;
     this.keys = keys;
-    this.worker = worker;
+    this.turns = new FairExecutor(worker, 1);
     this.runtime = runtime;
   }
 
   /** The future is already complete for a remembered token. */
-  CompletableFuture<Caller> verify(String token, BooleanSupplier isSuspect) {
+  CompletableFuture<Caller> verify(String token, String host) {
     HashCode hash = Hashing.sha256().hashBytes(token.getBytes(StandardCharsets.UTF_8));
     Caller known = recall(hash);
     if (known != null) {
       return CompletableFuture.completedFuture(known);
     }
-    int pendingMax = isSuspect.getAsBoolean() ? SUSPECT_PENDING_MAX : PENDING_MAX;
-    if (pending.incrementAndGet() > pendingMax) {
-      pending.decrementAndGet();
-      throw new BrokerException(Errors.throttled("queue of new JWTs", pendingMax));
+    if (!pending.tryTake(host, 1)) {
+      throw new BrokerException(Errors.throttled("queue of new JWTs", PENDING_MAX));
     }
+    Executor worker = turns.of(host);
     // An async stage fails its future if the worker cannot start, so the place is always returned.
     return CompletableFuture.completedFuture(token)
-        .thenComposeAsync(text -> verifyOrRefresh(parse(text), hash), worker)
-        .whenComplete((caller, thrown) -> pending.decrementAndGet());
+        .thenComposeAsync(text -> verifyOrRefresh(parse(text), hash, worker), worker)
+        .whenComplete((caller, thrown) -> pending.release(host, 1));
   }
 
   private @Nullable Caller recall(HashCode hash) {
@@ -115,7 +113,7 @@ final class JwtVerifier {
   }
 
   /** The issuer may have rotated its keys, also without a new key id. Worker only. */
-  private CompletableFuture<Caller> verifyOrRefresh(SignedJWT jwt, HashCode hash) {
+  private CompletableFuture<Caller> verifyOrRefresh(SignedJWT jwt, HashCode hash, Executor worker) {
     Caller known = recall(hash);
     JWKSet current = keys.current();
     if (known == null && (current == null || !isSigned(jwt, current))) {

@@ -23,7 +23,7 @@ final class BasicCredentials {
     try {
       byte[] pair = Base64.getDecoder().decode(authorization.substring(BASIC.length()).strip());
       return Stream.of(new String(pair, StandardCharsets.ISO_8859_1).split(":", 2))
-          .filter(part -> part.startsWith(ApiTokens.PREFIX) && part.matches("\\p{Graph}+"))
+          .filter(part -> ApiTokens.idOf(part) != null)
           .reduce((user, password) -> password)
           .map(key -> "Bearer " + key)
           .orElse(authorization);

@@ -77,14 +77,14 @@ class SigningKeysTest {
   }
 
   @Test
-  void aSuspectAddressCannotFillTheQueue() {
+  void oneAddressCannotFillTheQueue() {
     JwtVerifier busy = new JwtVerifier(CONFIG, keys, task -> {}, time.runtime);
-    for (int i = 0; i < JwtVerifier.SUSPECT_PENDING_MAX; i++) {
-      assertThat(busy.verify("token", () -> true)).isNotDone();
+    for (int i = 0; i < JwtVerifier.PENDING_MAX * 7 / 8; i++) {
+      assertThat(busy.verify("token", "busy")).isNotDone();
     }
-    assertThatThrownBy(() -> assertThat(busy.verify("token", () -> true)).isNull())
+    assertThatThrownBy(() -> assertThat(busy.verify("token", "busy")).isNull())
         .hasMessageContaining("queue of new JWTs");
-    assertThat(busy.verify("token", () -> false)).isNotDone();
+    assertThat(busy.verify("token", "other")).isNotDone();
   }
 
   private JWKSet load() throws IOException {
@@ -102,7 +102,7 @@ class SigningKeysTest {
   }
 
   private String outcome(String token) {
-    return AuthenticatorTest.outcome(verifier.verify(token, () -> false));
+    return AuthenticatorTest.outcome(verifier.verify(token, "other"));
   }
 
   @Test
@@ -137,7 +137,7 @@ class SigningKeysTest {
 
     Caller caller =
         new JwtVerifier(config, keys, Runnable::run, time.runtime)
-            .verify(TestJwts.sign(key, JWSAlgorithm.ES256, claims), () -> false)
+            .verify(TestJwts.sign(key, JWSAlgorithm.ES256, claims), "other")
             .join();
 
     assertThat(caller.groups()).containsExactly("group:" + claim);
