@@ -434,8 +434,10 @@ public final class Broker {
         new HttpSecurity(
             running.tls(),
             running.access(),
+            running.quotas(),
             running.authenticator().login(),
-            config.security().metricsOpen()));
+            config.security().metricsOpen()),
+        running.memory());
   }
 
   private BrokerRegistration registration() {

@@ -69,6 +69,8 @@ public final class JsonRecords implements RecordInput {
   private final JsonReader json;
   private final String unknownFieldAdvice;
   private boolean isInArray;
+  private long headersRead;
+  private Runnable onHeader = () -> {};
   private boolean isBegun;
 
   /** Where the present object begins; 0 if there is none. */
@@ -101,6 +103,17 @@ public final class JsonRecords implements RecordInput {
    */
   public JsonRecords withDocuments(Set<String> fields) {
     documentFields = Set.copyOf(fields);
+    return this;
+  }
+
+  /** Runs a check each time that so many more headers were read. It may throw to bound memory. */
+  public JsonRecords onHeaders(int count, Runnable check) {
+    onHeader =
+        () -> {
+          if (++headersRead % count == 0) {
+            check.run();
+          }
+        };
     return this;
   }
 
@@ -401,6 +414,7 @@ public final class JsonRecords implements RecordInput {
     }
 
     private Header header(String name, ByteString value) {
+      onHeader.run();
       return Header.newBuilder().setKeyBytes(InputEncoding.bytes(name)).setValue(value).build();
     }
 

@@ -1,66 +1,119 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.http;
 
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.security.AccessControl;
+import dev.almadia.broker.security.FairExecutor;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /**
  * The resources that all connections share. Any thread.
  *
- * <p>When connections or memory for unread responses run out, the client that has been passive for
- * the longest time loses its connection. Refusing the newest would let stuck clients lock out
- * health checks.
+ * <p>When connections or memory for unread responses run out, the principal that has the most loses
+ * the connection that has been passive for the longest time. Refusing the newest would let stuck
+ * clients lock out health checks.
  *
  * <p>In a burst, a health check may be the oldest connection before the broker has read its
  * request. So only stalled connections give way at the limit, and others only at twice the limit.
  */
 final class Capacity {
   final HttpLimits limits;
-  final Quota calls;
-  final Quota streams;
-  final Quota bodies;
-  final Quota responses;
+  final MemoryBounds memory;
+  final AccessControl access;
+  final FairShares calls;
+  final FairShares streams;
 
   /** Runs all work of the API. Its queue holds at most one task per call. */
-  final Executor workers;
+  final FairExecutor workers;
 
-  /** Least recently used first. */
-  private final Set<HttpConnection> open = new LinkedHashSet<>();
+  private final FairShares connections;
+
+  /** The part of {@link Bound#RESPONSES} that waits for this port's clients. */
+  private final FairShares unread;
+
+  /** Each connection's latest principal, least recently used first. */
+  private final Map<HttpConnection, String> open = new LinkedHashMap<>();
 
   /** A subset of the open ones, oldest stall first. */
   private final Set<HttpConnection> stalled = new LinkedHashSet<>();
 
   /** Bytes of each connection's unfinished write, oldest first. */
-  private final Map<HttpConnection, Integer> writes = new LinkedHashMap<>();
+  private final Map<HttpConnection, FairShares.Share> writes = new LinkedHashMap<>();
 
-  private long unreadBytes;
-
-  Capacity(HttpLimits limits, Executor workers) {
+  Capacity(HttpLimits limits, FairExecutor workers, MemoryBounds memory, AccessControl access) {
     this.limits = limits;
     this.workers = workers;
-    calls = new Quota("pool of HTTP calls", limits.callsMax());
-    streams = new Quota("pool of HTTP streams", limits.streamsMax());
-    bodies = new Quota("buffer for HTTP requests", limits.bytes().bodiesMax());
-    responses = new Quota("buffer for HTTP responses", limits.bytes().responsesMax());
+    this.memory = memory;
+    this.access = access;
+    calls = new FairShares(limits.callsMax());
+    streams = new FairShares(limits.streamsMax());
+    connections = new FairShares(limits.connectionsMax());
+    unread = new FairShares(memory.of(Bound.RESPONSES).limit() / 2);
+    String remedy = "limit the principal's calls with 'almadia quotas set --calls', or use gRPC";
+    memory.watch("HTTP calls", remedy, calls::usage);
+    memory.watch("HTTP streams", remedy, streams::usage);
+  }
+
+  /**
+   * Whether so much is free. While security is enforced, callers without credentials get a quarter.
+   */
+  boolean hasRoom(FairShares shares, String principal, long more) {
+    return shares.used() + more <= shares.limit()
+        && !(principal.equals(FairShares.NOBODY) && exceedsAnonymousPart(shares, more));
+  }
+
+  private boolean exceedsAnonymousPart(FairShares shares, long more) {
+    return access.isEnforced() && shares.heldBy(FairShares.NOBODY) + more > shares.limit() / 4;
+  }
+
+  /** Takes a slot, or throws THROTTLED. Without security, one caller may take all. */
+  synchronized void takeSlot(FairShares slots, String principal, String name) {
+    if (!hasRoom(slots, principal, 1) || !(access.isOff() || slots.admits(principal, 1))) {
+      throw HttpFailure.of(Errors.throttled(name, slots.limit()));
+    }
+    slots.add(principal, 1);
   }
 
   /** Notes that a connection was opened or has a new request. */
   synchronized void touch(HttpConnection connection) {
-    open.remove(connection);
-    open.add(connection);
+    String principal = open.remove(connection);
+    if (principal == null) {
+      principal = FairShares.NOBODY;
+      connections.add(principal, 1);
+    }
+    open.put(connection, principal);
     endStall(connection);
     makeRoom();
     if (open.size() > 2 * limits.connectionsMax()) {
-      evict(open.stream().filter(other -> !other.isInCall()).findFirst().orElse(connection));
+      evict(
+          firstOfLargest(open.keySet().stream().filter(other -> !other.isInCall()))
+              .orElse(connection));
+    }
+  }
+
+  /** Lets a connection count for the principal of its request. */
+  synchronized void assign(HttpConnection connection, String principal) {
+    String before = open.replace(connection, principal);
+    if (before != null) {
+      connections.release(before, 1);
+      connections.add(principal, 1);
     }
   }
 
   /** Notes that a connection without a call has waited for its client beyond the grace period. */
   synchronized void beginStall(HttpConnection connection) {
-    if (open.contains(connection)) {
+    if (open.containsKey(connection)) {
       stalled.add(connection);
       makeRoom();
     }
@@ -70,28 +123,69 @@ final class Capacity {
     stalled.remove(connection);
   }
 
+  /** A small user's idle connection does not give way to a large user's busy ones. */
   private void makeRoom() {
     while (open.size() > limits.connectionsMax() && !stalled.isEmpty()) {
-      evict(stalled.iterator().next());
+      HttpConnection first = firstOfLargest(stalled.stream()).orElseThrow();
+      if (weightOf(first) < connections.usage().largest().get(0).held()) {
+        return;
+      }
+      evict(first);
     }
   }
 
-  /** A connection has one unfinished write at a time. */
-  synchronized void beginWrite(HttpConnection connection, int bytes) {
-    while (!writes.isEmpty() && unreadBytes + bytes > limits.bytes().responsesMax()) {
-      evict(writes.keySet().iterator().next());
+  private Optional<HttpConnection> firstOfLargest(Stream<HttpConnection> candidates) {
+    return candidates.reduce(
+        (first, next) ->
+            Objects.equals(open.get(first), open.get(next)) || weightOf(first) >= weightOf(next)
+                ? first
+                : next);
+  }
+
+  private long weightOf(HttpConnection connection) {
+    String principal = Objects.requireNonNull(open.get(connection));
+    return principal.equals(FairShares.NOBODY) && exceedsAnonymousPart(connections, 0)
+        ? Long.MAX_VALUE
+        : connections.heldBy(principal);
+  }
+
+  /** A connection has one unfinished write at a time. The newest write is never evicted. */
+  synchronized void beginWrite(HttpConnection connection, long bytes) {
+    endWrite(connection);
+    String principal = open.get(connection);
+    if (principal == null || bytes == 0) {
+      return;
     }
-    writes.merge(connection, bytes, Integer::sum);
-    unreadBytes += bytes;
+    // One response above the limit must neither evict all others nor be evicted by the next.
+    long counted = Math.min(bytes, unread.limit() / 4 * 3);
+    countUnread(principal, counted);
+    while (!writes.isEmpty() && unread.used() > unread.limit()) {
+      evict(
+          Collections.max(
+                  writes.entrySet(),
+                  Comparator.comparingLong(write -> unread.heldBy(write.getValue().principal())))
+              .getKey());
+    }
+    writes.put(connection, new FairShares.Share(principal, counted));
   }
 
   synchronized void endWrite(HttpConnection connection) {
-    Integer bytes = writes.remove(connection);
-    unreadBytes -= bytes == null ? 0 : bytes;
+    FairShares.Share write = writes.remove(connection);
+    if (write != null) {
+      countUnread(write.principal(), -write.held());
+    }
+  }
+
+  private void countUnread(String principal, long bytes) {
+    unread.add(principal, bytes);
+    memory.of(Bound.RESPONSES).add(principal, bytes);
   }
 
   synchronized void remove(HttpConnection connection) {
-    open.remove(connection);
+    String principal = open.remove(connection);
+    if (principal != null) {
+      connections.release(principal, 1);
+    }
     endStall(connection);
     endWrite(connection);
   }

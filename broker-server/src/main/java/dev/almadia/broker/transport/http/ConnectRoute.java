@@ -68,7 +68,9 @@ final class ConnectRoute {
     }
     ByteString bytes =
         request.is("GET") ? fromQuery() : format.isFramed() ? fromFrame() : exchange.body();
-    return isJson() ? JsonMessages.fromJson(rpc.schema().getInputType(), bytes) : bytes;
+    return isJson()
+        ? JsonMessages.fromJson(rpc.schema().getInputType(), bytes, exchange.requestHeap())
+        : bytes;
   }
 
   private boolean isJson() {
@@ -105,7 +107,10 @@ final class ConnectRoute {
 
   private void respond(ByteString response) {
     if (isJson()) {
-      exchange.respondJson(HttpResponseStatus.OK, toJson(response));
+      exchange.respond(
+          HttpResponseStatus.OK,
+          Exchange.JSON,
+          JsonMessages.toLine(rpc.schema().getOutputType(), response));
     } else {
       exchange.respond(HttpResponseStatus.OK, PROTO, response.toByteArray());
     }

@@ -136,7 +136,7 @@ final class DocumentEncoding {
     schema.setVersion(response.getVersion());
     encodedBytes += response.getSerializedSize();
     exchange.checkBodySize(encodedBytes);
-    exchange.hold(exchange.capacity().bodies, response.getSerializedSize());
+    exchange.requestHeap().keep(response.getSerializedSize());
     for (ByteString data : response.getDataList()) {
       Document document = documents.get(encodedCount++);
       Documents.store(document.record(), isKey, data, document.origin());

@@ -3,8 +3,14 @@ package dev.almadia.broker.transport.http;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.security.quota.Quotas;
+import dev.almadia.broker.transport.grpc.QuotaGate;
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.DefaultHttpResponse;
@@ -14,10 +20,13 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,16 +41,26 @@ final class Exchange implements Executor {
   private final Capacity capacity;
   private final Request request;
   private final HttpHeaders headers = new DefaultHttpHeaders();
-  private final ByteString.Output body = ByteString.newOutput();
   private final Context.CancellableContext context = Context.ROOT.withCancellation();
 
-  /** The shares of quotas that are released at the end. */
-  private final Map<Quota, Integer> held = new ConcurrentHashMap<>();
+  /** The slots that are released at the end. */
+  private final Set<FairShares> held = ConcurrentHashMap.newKeySet();
+
+  private final HeapUse requestHeap;
+  private final HeapUse responseHeap;
+
+  /** The bytes of a stream's messages that wait for the client. */
+  private final AtomicLong unsentBytes = new AtomicLong();
+
+  // The thread that authenticates sets both, before the body is read.
+  private volatile Caller caller = Caller.ANONYMOUS;
+  private volatile Quotas.@Nullable Usage usage;
 
   /** Guarded by this. */
   private CompletableFuture<?> lastStep = CompletableFuture.completedFuture(true);
 
   private Consumer<HttpFailure> onFailure = this::respondWithFailure;
+  private ByteString body = ByteString.EMPTY;
   private int bodyBytesMax;
   private boolean keepAlive;
   private boolean isAnswered;
@@ -51,7 +70,9 @@ final class Exchange implements Executor {
     this.capacity = capacity;
     this.request = request;
     keepAlive = request.isKeepAlive();
-    bodyBytesMax = capacity.limits.bytes().bodyMax();
+    bodyBytesMax = capacity.limits.bodyBytesMax();
+    requestHeap = new HeapUse(capacity, Bound.REQUESTS);
+    responseHeap = new HeapUse(capacity, Bound.RESPONSES);
     headers.set("cache-control", "no-store").set("x-content-type-options", "nosniff");
   }
 
@@ -85,23 +106,49 @@ final class Exchange implements Executor {
     }
   }
 
-  /** Takes a share of a quota until the exchange ends, or throws THROTTLED. */
-  void hold(Quota quota, int amount) {
-    if (!quota.tryTake(amount)) {
-      throw quota.exhausted();
-    }
-    held.merge(quota, amount, Integer::sum);
+  Caller caller() {
+    return caller;
   }
 
-  /** Gives back a part of a share before the exchange ends. */
-  void release(Quota quota, int amount) {
-    held.merge(quota, -amount, Integer::sum);
-    quota.release(amount);
+  /** All that the request holds from now on counts for this caller. */
+  void identify(Caller known) {
+    caller = known;
+    requestHeap.moveTo(known.principal());
+    responseHeap.moveTo(known.principal());
+    capacity.assign(connection, known.principal());
+  }
+
+  /** Lets all RPCs of the request share one call of the quota. */
+  void chargeTo(Quotas.Usage admitted) {
+    usage = admitted;
+    context.addListener(ended -> admitted.close(), Runnable::run);
+  }
+
+  Attributes attributes() {
+    return connection.attributes().toBuilder().set(QuotaGate.ADMITTED, usage).build();
+  }
+
+  HeapUse requestHeap() {
+    return requestHeap;
+  }
+
+  HeapUse responseHeap() {
+    return responseHeap;
+  }
+
+  AtomicLong unsentBytes() {
+    return unsentBytes;
+  }
+
+  /** Takes one slot until the exchange ends, or throws THROTTLED. */
+  void hold(FairShares slots, String name) {
+    capacity.takeSlot(slots, caller.principal(), name);
+    held.add(slots);
   }
 
   /** Any thread may call it. */
-  boolean holds(Quota quota) {
-    return held.containsKey(quota);
+  boolean holds(FairShares slots) {
+    return held.contains(slots);
   }
 
   /** The authorization header, or else the console's login; null without both. */
@@ -129,12 +176,12 @@ final class Exchange implements Executor {
   /** Only bytes that have arrived count, so a declared length reserves nothing. */
   void addToBody(byte[] bytes) {
     checkBodySize((long) body.size() + bytes.length);
-    hold(capacity.bodies, bytes.length);
-    body.write(bytes, 0, bytes.length);
+    requestHeap.keep(bytes.length);
+    body = body.concat(UnsafeByteOperations.unsafeWrap(bytes));
   }
 
   ByteString body() {
-    return decompress(body.toByteString(), request.token("content-encoding"));
+    return decompress(body, request.token("content-encoding"));
   }
 
   /** Decompresses within the limits for bodies. */
@@ -142,10 +189,9 @@ final class Exchange implements Executor {
     if (bytes.isEmpty() || ContentEncodings.isPlain(encoding)) {
       return bytes;
     }
-    byte[] plain = ContentEncodings.decode(bytes, encoding, bodyBytesMax + 1);
-    checkBodySize(plain.length);
-    hold(capacity.bodies, plain.length);
-    return UnsafeByteOperations.unsafeWrap(plain);
+    ByteString plain = ContentEncodings.decode(bytes, encoding, bodyBytesMax + 1, requestHeap);
+    checkBodySize(plain.size());
+    return plain;
   }
 
   /**
@@ -161,9 +207,12 @@ final class Exchange implements Executor {
                 step.run();
               } catch (Throwable e) {
                 fail(e);
+              } finally {
+                requestHeap.endStep();
+                responseHeap.endStep();
               }
             },
-            capacity.workers);
+            capacity.workers.of(caller.principal()));
   }
 
   /** Lets a stream report failures in its own format. */
@@ -171,9 +220,19 @@ final class Exchange implements Executor {
     onFailure = handler;
   }
 
+  /** Audits a refusal that the port makes in every security mode. */
+  HttpFailure audited(HttpFailure refusal) {
+    if (!capacity.access.isOff()) {
+      capacity.access.auditRefusal(
+          Objects.requireNonNull(refusal.error()), caller, HttpSecurity.originOf(this));
+    }
+    return refusal;
+  }
+
   void fail(Throwable thrown) {
     if (!context.isCancelled()) {
-      onFailure.accept(HttpFailure.of(thrown));
+      HttpFailure failure = HttpFailure.of(thrown);
+      onFailure.accept(OriginPolicy.hasDenied(failure) ? audited(failure) : failure);
     } else {
       Defects.current().report("HTTP", thrown);
     }
@@ -267,14 +326,21 @@ final class Exchange implements Executor {
   }
 
   private void finish(@Nullable HttpResponse head, byte[] bytes) {
+    // The quota's call is free before the client hears of its end.
+    Optional.ofNullable(usage).ifPresent(Quotas.Usage::close);
     connection.write(head, bytes, true, () -> connection.next(keepAlive));
   }
 
   /** Cancels the remaining work. Event loop, once. */
   void end() {
     context.cancel(null);
-    Runnable release = () -> held.forEach(Quota::release);
-    // Queued steps still refer to the body, so its quota is released after them.
+    Runnable release =
+        () -> {
+          requestHeap.close();
+          responseHeap.close();
+          held.forEach(slots -> slots.release(caller.principal(), 1));
+        };
+    // Queued steps still refer to the body, so its memory is released after them.
     if (holds(capacity.calls)) {
       execute(release);
     } else {

@@ -55,7 +55,7 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
   private final ServerMethodDefinition<Q, R> definition;
   private final Receiver receiver;
   private final Context.CancellableContext context;
-  private final AtomicLong unsentBytes = new AtomicLong();
+  private final AtomicLong unsentBytes;
 
   /** Only a unary read may lose its response to a full buffer: a write has already happened. */
   private final boolean mayThrottle;
@@ -76,6 +76,7 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
     this.definition = definition;
     this.receiver = receiver;
     boolean isStream = rpc.schema().isServerStreaming();
+    unsentBytes = isStream ? exchange.unsentBytes() : new AtomicLong();
     mayThrottle = rpc.isReadOnly() && !isStream;
     long timeoutMs = timeoutMs(exchange.request(), isStream);
     context =
@@ -88,7 +89,7 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
   }
 
   /** 0 means none. */
-  private static long timeoutMs(Request request, boolean isStream) {
+  static long timeoutMs(Request request, boolean isStream) {
     String asked = request.header(TIMEOUT);
     if (asked.isEmpty()) {
       return isStream ? 0 : UNARY_MS;
@@ -213,15 +214,23 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
   public void close(Status status, Metadata trailers) {
     ByteString response = status.isOk() ? unaryResponse : null;
     unaryResponse = null;
-    Quota quota = exchange.capacity().responses;
     int reserved = mayThrottle && response != null ? response.size() : 0;
-    if (!quota.tryTake(reserved)) {
-      exchange.execute(() -> cancel(quota.exhausted()));
+    HeapUse heap = exchange.responseHeap();
+    try {
+      heap.keep(reserved);
+    } catch (HttpFailure full) {
+      exchange.execute(() -> cancel(full));
       return;
     }
     exchange.execute(
         () -> {
-          quota.release(reserved);
+          boolean isBinary = exchange.request().contentType().endsWith("proto");
+          try {
+            heap.expectPeak((long) reserved * (isBinary ? 1 : HeapUse.JSON_COPIES));
+          } catch (HttpFailure full) {
+            cancel(full);
+          }
+          heap.release(reserved);
           if (response != null && !isEnded) {
             receiver.onMessage(response, () -> {});
           }
@@ -259,7 +268,7 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
 
   @Override
   public Attributes getAttributes() {
-    return exchange.connection().attributes();
+    return exchange.attributes();
   }
 
   @Override

@@ -78,6 +78,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private @Nullable Future<?> timer;
   private Runnable handler = () -> {};
   private boolean isInputEnded;
+  private boolean isBodyDropped;
 
   // Other event loops read it when they look for a connection to evict.
   private volatile @Nullable Exchange exchange;
@@ -191,7 +192,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       if (part instanceof HttpRequest head) {
         admit(current, head);
       }
-      if (part instanceof HttpContent content) {
+      if (part instanceof HttpContent content && !isBodyDropped) {
         current.addToBody(ByteBufUtil.getBytes(content.content()));
       }
       if (part instanceof LastHttpContent) {
@@ -203,7 +204,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Reading pauses while a new JWT is verified or a refusal is delayed. */
+  /** Reading pauses while credentials are verified, and while the request waits for its quota. */
   private void admit(Exchange current, HttpRequest head) {
     Routes.Route route = routes.find(current);
     if (route.admission().isDone()) {
@@ -222,14 +223,22 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void beginBody(Exchange current, HttpRequest head, Routes.Route route) {
+    handler = route.handler();
+    isBodyDropped = false;
     try {
       route.admission().join();
-      current.checkBodySize(HttpUtil.getContentLength(head, 0L));
+      current.checkBodySize(current.request().declaredBytes());
     } catch (RuntimeException e) {
-      refuse(current, e);
-      return;
+      HttpFailure failure = HttpFailure.of(e);
+      if (!failure.status().equals(HttpResponseStatus.TOO_MANY_REQUESTS)
+          || HttpUtil.is100ContinueExpected(head)) {
+        refuse(current, failure);
+        return;
+      }
+      // A throttled client keeps its connection, or each retry would cost a TLS handshake.
+      isBodyDropped = true;
+      handler = () -> current.fail(failure);
     }
-    handler = route.handler();
     enter(State.BODY);
     if (HttpUtil.is100ContinueExpected(head)) {
       var unused =
@@ -265,7 +274,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
    * @param written runs on the event loop once the socket has taken all bytes
    */
   void write(@Nullable HttpResponse head, byte[] bytes, boolean isLast, Runnable written) {
-    capacity.beginWrite(this, bytes.length);
+    Exchange current = exchange;
+    capacity.beginWrite(this, bytes.length + (current == null ? 0 : current.unsentBytes().get()));
     onLoop(
         () -> {
           closeIfReaderLeft();
@@ -372,6 +382,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   /** Any thread may call it. */
   ScheduledExecutorService timers() {
     return channel.eventLoop();
+  }
+
+  /** Any thread may call it. */
+  Quotas.Connection quota() {
+    return quota;
   }
 
   /** The client's address. Any thread. */

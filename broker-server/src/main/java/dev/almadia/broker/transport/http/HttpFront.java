@@ -3,10 +3,13 @@ package dev.almadia.broker.transport.http;
 
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.config.HttpAccess;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.security.FairExecutor;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.WrongClients;
 import dev.almadia.broker.transport.grpc.EventLoops;
@@ -34,13 +37,16 @@ import java.util.function.Supplier;
 /**
  * The HTTP port. Any thread.
  *
- * <p>Two event loops do the I/O and answer health checks. One thread renders metrics, and two run
+ * <p>Two event loops do the I/O and answer health checks. One thread renders metrics, and three run
  * the API. None is shared with gRPC, so monitoring works when either API is saturated. Threads
  * start at their first task, and the API is built at its first request.
  */
 public final class HttpFront implements AutoCloseable {
   private static final int LOOPS = 2;
-  private static final int WORKERS = 2;
+
+  /** One principal may use all but one. */
+  private static final int WORKERS = 3;
+
   private static final int SCRAPES_MAX = 32;
 
   /**
@@ -65,12 +71,14 @@ public final class HttpFront implements AutoCloseable {
    * @param health the checks of each page below /health/, by name; they must not block
    * @param services the public services behind their interceptors; called at the first RPC
    * @param security TLS and callers
+   * @param memory counts bodies and responses
    */
   public record Content(
       Function<Boolean, String> metrics,
       Map<String, Map<String, BooleanSupplier>> health,
       Supplier<List<ServerServiceDefinition>> services,
-      HttpSecurity security) {}
+      HttpSecurity security,
+      MemoryBounds memory) {}
 
   private HttpFront(String threadPrefix, HttpAccess access, Content content, HttpLimits limits) {
     loops = new EventLoops(LOOPS, threadPrefix + "http-io", NioIoHandler.newFactory());
@@ -82,11 +90,16 @@ public final class HttpFront implements AutoCloseable {
         Executors.newSingleThreadExecutor(
             Defects.current()
                 .threads(new DefaultThreadFactory(threadPrefix + "http-metrics", true)));
-    capacity = new Capacity(limits, workers);
+    capacity =
+        new Capacity(
+            limits,
+            new FairExecutor(workers, WORKERS - 1),
+            content.memory(),
+            content.security().access());
     routes =
         new Routes(
             new OriginPolicy(access, content.security().access()::isEnforced),
-            new MonitoringRoutes(content, scraper, new Quota("queue of scrapes", SCRAPES_MAX)),
+            new MonitoringRoutes(content, scraper, new FairShares(SCRAPES_MAX)),
             content);
   }
 
@@ -148,7 +161,7 @@ public final class HttpFront implements AutoCloseable {
 
   /** Whether no API request is in progress. */
   public boolean isIdle() {
-    return capacity.calls.isUnused();
+    return capacity.calls.used() == 0;
   }
 
   /** Closes the port and all connections at once. */

@@ -10,18 +10,18 @@ import dev.almadia.broker.transport.grpc.GrpcServers;
  *     so that health checks always find room
  * @param callsMax API requests in progress, including streams
  * @param streamsMax open streams
- * @param bytes bounds of memory
+ * @param bodyBytesMax one request body
  * @param times bounds of time
  */
 public record HttpLimits(
-    int connectionsMax, int callsMax, int streamsMax, Bytes bytes, Times times) {
+    int connectionsMax, int callsMax, int streamsMax, int bodyBytesMax, Times times) {
   /** The limits of a broker. */
   public static final HttpLimits DEFAULT =
       new HttpLimits(
           1_000,
           700,
           200,
-          new Bytes(GrpcServers.PUBLIC_READ_BYTES_MAX, 64 << 20, 64 << 20),
+          GrpcServers.PUBLIC_READ_BYTES_MAX,
           new Times(5_000, 30_000, 120_000, 60_000, 15_000, 1_000));
 
   /** Lowers the limits in proportion, if so many file descriptors are not enough for them. */
@@ -31,18 +31,9 @@ public record HttpLimits(
         connections,
         callsMax * connections / connectionsMax,
         streamsMax * connections / connectionsMax,
-        bytes,
+        bodyBytesMax,
         times);
   }
-
-  /**
-   * Bounds of memory.
-   *
-   * @param bodyMax one request body
-   * @param bodiesMax all request bodies, until they are answered
-   * @param responsesMax all responses that wait for encoding; likewise all that wait for a reader
-   */
-  public record Bytes(int bodyMax, int bodiesMax, int responsesMax) {}
 
   /**
    * Bounds of time.

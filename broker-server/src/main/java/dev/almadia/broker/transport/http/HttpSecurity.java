@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.http;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.auth.OidcLogin;
+import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.v1.Permission;
 import java.util.concurrent.CompletableFuture;
@@ -16,20 +17,37 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tls the broker's certificates
  * @param access the security mode and the rights
+ * @param quotas the principals' accounts
  * @param login null if the console has no client at the JWT issuer
  * @param metricsOpen whether /metrics needs no credentials
  */
 public record HttpSecurity(
-    BrokerTls tls, AccessControl access, @Nullable OidcLogin login, boolean metricsOpen) {
+    BrokerTls tls,
+    AccessControl access,
+    Quotas quotas,
+    @Nullable OidcLogin login,
+    boolean metricsOpen) {
   /** The result for a request that needs no check. */
   static final CompletableFuture<?> ADMITTED = CompletableFuture.completedFuture(true);
 
-  /** Refuses a stranger by its headers, so that its body is neither stored nor parsed. */
+  /** Finds the caller before the body is stored or parsed. */
   CompletableFuture<?> admitCall(Exchange exchange) {
-    return access.isEnforced()
-        ? access.admit(
-            exchange.authorization(), exchange.connection().session(), originOf(exchange))
-        : ADMITTED;
+    return callerOf(exchange)
+        .thenAccept(
+            caller -> {
+              exchange.identify(caller);
+              exchange.checkBodySize(exchange.request().declaredBytes());
+            });
+  }
+
+  /** Unless security is enforced, the RPC's gate audits bad credentials. */
+  private CompletableFuture<Caller> callerOf(Exchange exchange) {
+    SSLSession session = exchange.connection().session();
+    return access.isEnforced() || access.isOff()
+        ? access.admit(exchange.authorization(), session, originOf(exchange))
+        : access
+            .identify(exchange.authorization(), session, originOf(exchange))
+            .thenApply(identity -> identity.isRefused() ? Caller.ANONYMOUS : identity.value());
   }
 
   /** A scraper on the same machine may send its token without TLS. */
@@ -52,6 +70,7 @@ public record HttpSecurity(
                       .then(
                           ok -> access.verify(caller, Permission.PERMISSION_CLUSTER_DESCRIBE, ""));
               access.enforce(verdict, caller, origin).require();
+              exchange.identify(caller);
             });
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.http;
 
+import com.google.common.collect.Iterables;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.Strictness;
@@ -14,10 +15,14 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.util.JsonFormat;
 import dev.almadia.broker.core.SafeText;
-import dev.almadia.codec.text.RecordJson;
+import java.io.BufferedWriter;
 import java.io.IOException;
-import java.io.StringReader;
+import java.io.InputStreamReader;
+import java.io.OutputStreamWriter;
+import java.io.Reader;
 import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -36,6 +41,9 @@ final class JsonMessages {
   /** The parser builds a tree, which takes up to 40 times the bytes of a text of tiny values. */
   private static final int VALUES_MAX = 250_000;
 
+  /** One value in that tree, and in the message. */
+  private static final long VALUE_BYTES = 200;
+
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().omittingInsignificantWhitespace();
   private static final Map<Descriptor, Message> PROTOTYPES = new ConcurrentHashMap<>();
@@ -46,20 +54,15 @@ final class JsonMessages {
    * Parses a request; no text is an empty message. Unknown fields are refused: a misspelt
    * validateOnly must not turn a dry run into a change.
    */
-  static ByteString fromJson(Descriptor type, ByteString json) {
-    if (!json.isValidUtf8()) {
-      throw invalid(type.getName(), "the JSON is not UTF-8");
-    }
-    String text = json.toStringUtf8();
-    if (text.isBlank()) {
+  static ByteString fromJson(Descriptor type, ByteString json, HeapUse heap) {
+    if (!admit(type.getName(), json, heap)) {
       return ByteString.EMPTY;
     }
-    checkSyntax(type.getName(), text);
     try {
       Message.Builder message = prototype(type).newBuilderForType();
-      JsonFormat.parser().merge(text, message);
+      JsonFormat.parser().merge(readerOf(json), message);
       return message.build().toByteString();
-    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+    } catch (IOException | IllegalArgumentException e) {
       String problem = SafeText.of(String.valueOf(e.getMessage()));
       boolean isBase64 =
           Stream.of("base64", "valid bits", "ending unit", "ending byte")
@@ -71,21 +74,41 @@ final class JsonMessages {
   }
 
   /** Parses a body that has no proto, within the same bounds; no text is an empty object. */
-  static JsonObject objectOf(ByteString json) {
-    String text = RecordJson.utf8(json).orElseThrow(() -> invalid("body", "the JSON is not UTF-8"));
-    if (text.isBlank()) {
+  static JsonObject objectOf(ByteString json, HeapUse heap) {
+    if (!admit("body", json, heap)) {
       return new JsonObject();
     }
-    checkSyntax("body", text);
-    if (JsonParser.parseString(text) instanceof JsonObject object) {
+    if (JsonParser.parseReader(readerOf(json)) instanceof JsonObject object) {
       return object;
     }
     throw invalid("body", "must be a JSON object");
   }
 
-  /** Protobuf's parser is lenient: it would ignore a second message, or a field's first value. */
-  private static void checkSyntax(String type, String text) {
-    JsonReader reader = new JsonReader(new StringReader(text));
+  /** Checks a text, and counts the memory that parsing will need. Returns false if it is blank. */
+  private static boolean admit(String type, ByteString json, HeapUse heap) {
+    if (!json.isValidUtf8()) {
+      throw invalid(type, "the JSON is not UTF-8");
+    }
+    if (Iterables.all(json, one -> Character.isWhitespace(one))) {
+      return false;
+    }
+    long textBytes = (long) HeapUse.JSON_COPIES * json.size();
+    heap.expectPeak(textBytes);
+    heap.expectPeak(textBytes + VALUE_BYTES * checkSyntax(type, json));
+    heap.keep(json.size());
+    return true;
+  }
+
+  private static Reader readerOf(ByteString json) {
+    return new InputStreamReader(json.newInput(), StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Counts the values. Protobuf's parser is lenient: it would ignore a second message, or a field's
+   * first value.
+   */
+  private static int checkSyntax(String type, ByteString json) {
+    JsonReader reader = new JsonReader(readerOf(json));
     reader.setStrictness(Strictness.STRICT);
     Deque<Set<String>> levels = new ArrayDeque<>();
     int values = 0;
@@ -130,6 +153,7 @@ final class JsonMessages {
               type, "the JSON has more than " + VALUES_MAX + " values; send less at once");
         }
       }
+      return values;
     } catch (IOException e) {
       Matcher location =
           Pattern.compile(" at line \\d+ column \\d+").matcher(String.valueOf(e.getMessage()));
@@ -144,6 +168,18 @@ final class JsonMessages {
   /** A response as one line. */
   static String toJson(Descriptor type, ByteString message) {
     return toJson(parse(prototype(type).getParserForType(), message));
+  }
+
+  /** A response as one line with its end. It may be large, so it never becomes a string. */
+  static byte[] toLine(Descriptor type, ByteString message) {
+    ByteString.Output line = ByteString.newOutput();
+    try (Writer out = new BufferedWriter(new OutputStreamWriter(line, StandardCharsets.UTF_8))) {
+      PRINTER.appendTo(parse(prototype(type).getParserForType(), message), out);
+      out.write('\n');
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return line.toByteString().toByteArray();
   }
 
   static String toJson(Message message) {

@@ -89,13 +89,17 @@ final class LoginRoutes {
     exchange.requireMethod("POST");
     Request request = exchange.request();
     if (request.header(LoginCookies.CONSOLE_HEADER).isEmpty()) {
-      throw HttpFailure.invalid(
-              "header", LoginCookies.CONSOLE_HEADER, "is missing; only the console logs in here")
-          .withStatus(HttpResponseStatus.FORBIDDEN);
+      throw exchange.audited(
+          HttpFailure.invalid(
+                  "header",
+                  LoginCookies.CONSOLE_HEADER,
+                  "is missing; only the console logs in here")
+              .withStatus(HttpResponseStatus.FORBIDDEN));
     }
     if (session == null) {
-      throw HttpFailure.of(
-          BrokerError.of(ErrorReason.ERROR_REASON_TLS_REQUIRED, "Logging in needs HTTPS"));
+      throw exchange.audited(
+          HttpFailure.of(
+              BrokerError.of(ErrorReason.ERROR_REASON_TLS_REQUIRED, "Logging in needs HTTPS")));
     }
     switch (request.path().substring(PREFIX.length())) {
       case "login" -> logIn(field("token"), "", "");

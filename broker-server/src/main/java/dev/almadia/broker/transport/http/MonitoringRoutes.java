@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.http;
 
+import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.FairShares;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -16,9 +18,9 @@ final class MonitoringRoutes {
 
   private final HttpFront.Content content;
   private final Executor scraper;
-  private final Quota scrapes;
+  private final FairShares scrapes;
 
-  MonitoringRoutes(HttpFront.Content content, Executor scraper, Quota scrapes) {
+  MonitoringRoutes(HttpFront.Content content, Executor scraper, FairShares scrapes) {
     this.content = content;
     this.scraper = scraper;
     this.scrapes = scrapes;
@@ -52,12 +54,13 @@ final class MonitoringRoutes {
 
   private void metrics(Exchange exchange) {
     boolean legacy = exchange.request().flag("legacy", true);
-    if (!scrapes.tryTake(1)) {
-      throw scrapes.exhausted();
+    String principal = exchange.caller().principal();
+    if (!scrapes.tryTake(principal, 1)) {
+      throw HttpFailure.of(Errors.throttled("queue of scrapes", scrapes.limit()));
     }
     scraper.execute(
         () -> {
-          scrapes.release(1);
+          scrapes.release(principal, 1);
           try {
             exchange.respond(
                 HttpResponseStatus.OK,

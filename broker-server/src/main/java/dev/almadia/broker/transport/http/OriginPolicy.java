@@ -150,6 +150,11 @@ final class OriginPolicy {
     }
   }
 
+  static boolean hasDenied(HttpFailure failure) {
+    BrokerError error = failure.error();
+    return error != null && error.reason() == ErrorReason.ERROR_REASON_HTTP_ACCESS_DENIED;
+  }
+
   private static HttpFailure denied(Setting setting, String message) {
     return HttpFailure.of(
         BrokerError.of(

@@ -41,6 +41,11 @@ final class RecordBodies {
   /** Each record becomes an object and an item of the response, however small it is. */
   private static final int RECORDS_MAX = 50_000;
 
+  /** The objects of one header, whose JSON may have only six bytes. */
+  private static final long HEADER_BYTES = 140;
+
+  private static final int HEADERS_COUNTED = 100;
+
   /**
    * A record of the body.
    *
@@ -77,7 +82,7 @@ final class RecordBodies {
                   item(
                       ofValues.isEmpty() ? exchange.body() : asUtf8(exchange.body()), 0, ofValues));
           case "values" -> lines(asUtf8(exchange.body()), ofValues);
-          case "records" -> parse(exchange.body(), encoded);
+          case "records" -> parse(exchange.body(), encoded, exchange.requestHeap());
           default ->
               throw HttpFailure.invalid("format", format, "must be value, values or records");
         };
@@ -131,8 +136,8 @@ final class RecordBodies {
       bytes += record.build().getSerializedSize();
       exchange.checkBodySize(bytes);
     }
-    exchange.hold(
-        exchange.capacity().bodies, (int) bytes + items.size() * RecordWrite.RESULT_BYTES);
+    // The records, and the call that carries them.
+    exchange.requestHeap().keep(2 * bytes + (long) items.size() * RecordWrite.RESULT_BYTES);
   }
 
   private static Item item(ByteString value, long line, Map<String, DocumentOrigin> documents) {
@@ -190,13 +195,15 @@ final class RecordBodies {
   }
 
   /** Parses the whole body first, so that a bad line stores nothing. */
-  private static List<Item> parse(ByteString body, Set<String> documents) {
+  private static List<Item> parse(ByteString body, Set<String> documents, HeapUse heap) {
+    heap.expectPeak((long) HeapUse.JSON_COPIES * body.size());
     List<Item> items = new ArrayList<>();
     JsonRecords input =
         new JsonRecords(
                 new TextReader(new InputEncoding(body.newInput())),
                 "put the event into the field 'value'")
-            .withDocuments(documents);
+            .withDocuments(documents)
+            .onHeaders(HEADERS_COUNTED, () -> heap.keep(HEADERS_COUNTED * HEADER_BYTES));
     try {
       for (RecordInput.Item item = input.next(); item != null; item = input.next()) {
         add(

@@ -38,12 +38,12 @@ final class RecordDecoding {
   /** Counts results that wait for a slow reader, until {@link #release}; or throws THROTTLED. */
   void hold(List<DecodedRecord> results) {
     int bytes = results.stream().mapToInt(DecodedRecord::getSerializedSize).sum();
-    exchange.hold(exchange.capacity().responses, bytes);
+    exchange.responseHeap().keep(bytes);
     heldBytes += bytes;
   }
 
   void release() {
-    exchange.release(exchange.capacity().responses, heldBytes);
+    exchange.responseHeap().release(heldBytes);
     heldBytes = 0;
   }
 

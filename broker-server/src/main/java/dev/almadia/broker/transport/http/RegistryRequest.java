@@ -126,7 +126,7 @@ record RegistryRequest(Exchange exchange, Rpcs rpcs, Map<String, String> segment
 
   /** The body is JSON, whatever its content type says. */
   JsonObject body() {
-    return JsonMessages.objectOf(exchange.body());
+    return JsonMessages.objectOf(exchange.body(), exchange.requestHeap());
   }
 
   /** A failure of the call fails the request. */

@@ -69,6 +69,11 @@ final class Request {
     return head.protocolVersion().equals(HttpVersion.HTTP_1_1);
   }
 
+  /** The body's length; 0 if it comes in chunks. */
+  long declaredBytes() {
+    return HttpUtil.getContentLength(head, 0L);
+  }
+
   boolean isKeepAlive() {
     return isHttp11() && HttpUtil.isKeepAlive(head);
   }

@@ -93,7 +93,7 @@ final class ResponseStream implements HttpCall.Receiver {
       exchange.respond(HttpResponseStatus.NO_CONTENT);
       return false;
     }
-    exchange.hold(exchange.capacity().streams, 1);
+    exchange.hold(exchange.capacity().streams, "pool of HTTP streams");
     return true;
   }
 

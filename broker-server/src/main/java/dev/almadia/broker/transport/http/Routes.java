@@ -35,7 +35,8 @@ final class Routes {
   private final Supplier<List<ServerServiceDefinition>> services;
 
   // Both are built at their first request, so that the broker's start does not pay for them.
-  private @Nullable Rpcs rpcs;
+  // Only workers build them; event loops read the first without the lock.
+  private volatile @Nullable Rpcs rpcs;
   private @Nullable ConsoleFiles console;
 
   // Set by the thread that stops the broker.
@@ -83,13 +84,26 @@ final class Routes {
           HttpSecurity.ADMITTED, () -> exchange.respond(HttpResponseStatus.NO_CONTENT));
     }
     return new Route(
-        isCall ? security.admitCall(exchange) : HttpSecurity.ADMITTED,
+        isCall
+            ? security.admitCall(exchange).thenCompose(known -> awaitQuota(exchange))
+            : HttpSecurity.ADMITTED,
         () -> start(exchange, handler));
+  }
+
+  private CompletableFuture<?> awaitQuota(Exchange exchange) {
+    if (!QuotaWait.appliesTo(exchange, security.access())) {
+      return HttpSecurity.ADMITTED;
+    }
+    Rpcs built = rpcs;
+    return built != null
+        ? QuotaWait.begin(exchange, security.quotas(), built)
+        : CompletableFuture.supplyAsync(this::rpcs, exchange)
+            .thenCompose(api -> QuotaWait.begin(exchange, security.quotas(), api));
   }
 
   private void start(Exchange exchange, Runnable handler) {
     // In this order: a stop either sees the call and waits for it, or the call sees the stop.
-    exchange.hold(exchange.capacity().calls, 1);
+    exchange.hold(exchange.capacity().calls, "pool of HTTP calls");
     BrokerError error = refusal;
     if (error != null) {
       throw HttpFailure.of(error);

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The methods of the public API by name. Every route reaches the services through it. Immutable.
@@ -39,6 +40,10 @@ final class Rpcs {
 
   Collection<Rpc> all() {
     return methods.values();
+  }
+
+  @Nullable Rpc find(String fullName) {
+    return methods.get(fullName);
   }
 
   /** Returns a method that may be called, or throws. */

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.http.RawHttp.Response;
 import dev.almadia.codec.Codecs;
@@ -29,12 +30,16 @@ class HttpFrontTest {
   private static final String HEALTH = "GET /health/live HTTP/1.1\r\n\r\n";
   private static final HttpLimits.Times PATIENT =
       new HttpLimits.Times(LONG_MS, LONG_MS, LONG_MS, LONG_MS, 20, LONG_MS);
-  private static final HttpLimits.Bytes ROOMY = HttpLimits.DEFAULT.bytes();
+  private static final int ROOMY = HttpLimits.DEFAULT.bodyBytesMax();
 
   private TestFront port;
 
-  private void open(HttpLimits.Bytes bytes, HttpLimits.Times times) throws Exception {
-    port = new TestFront(new HttpLimits(30, 8, 3, bytes, times), Map.of());
+  private void open(int bodyBytesMax, HttpLimits.Times times) throws Exception {
+    port = new TestFront(new HttpLimits(30, 8, 3, bodyBytesMax, times), Map.of());
+  }
+
+  private void openWithMemory(long bytes) throws Exception {
+    port = new TestFront(new HttpLimits(30, 8, 3, 1_000, PATIENT), Map.of(), bytes);
   }
 
   @AfterEach
@@ -150,7 +155,7 @@ class HttpFrontTest {
 
   @Test
   void refusesABodyThatIsOneByteTooLong() throws Exception {
-    open(new HttpLimits.Bytes(1_000, 100_000, 100_000), PATIENT);
+    open(1_000, PATIENT);
     for (int bytes : List.of(1_000, 1_001)) {
       String body = " ".repeat(bytes);
       int status = bytes == 1_000 ? 200 : 413;
@@ -195,7 +200,7 @@ class HttpFrontTest {
 
   @Test
   void boundsAllBodiesTogether() throws Exception {
-    open(new HttpLimits.Bytes(1_000, 1_000, 100_000), PATIENT);
+    openWithMemory(1_000);
     RawHttp holder =
         port.connect()
             .request(
@@ -289,8 +294,10 @@ class HttpFrontTest {
 
   @Test
   void aReaderThatStopsLosesItsMemoryToOneThatReads() throws Exception {
-    open(new HttpLimits.Bytes(1_000, 100_000, 150_000), PATIENT);
-    port.begin(SUBSCRIBE, "endless");
+    openWithMemory(1_380_000);
+    for (int i = 0; i < 3; i++) {
+      port.begin(SUBSCRIBE, "endless");
+    }
 
     await()
         .until(
@@ -300,10 +307,11 @@ class HttpFrontTest {
               } catch (IOException e) {
                 return false;
               }
-              return port.cancelled.get() == 1;
+              return port.cancelled.get() > 0;
             });
 
     assertThat(port.call(FETCH, "{\"maxBytes\":100000}", JSON).status()).isEqualTo(200);
+    port.memory.of(Bound.RESPONSES).add("key:other", 500_000);
     assertThat(port.call(FETCH, "{\"maxBytes\":150000}", JSON).status()).isEqualTo(429);
   }
 

@@ -190,7 +190,10 @@ class OriginPolicyTest {
       port.mode.set(SecurityMode.SECURITY_MODE_OBSERVE);
       assertThat(port.call("GET /", "").status()).isEqualTo(403);
       port.assertMonitored();
-      assertThat(port.audited).singleElement().asString().contains("would_refuse", "/metrics");
+      assertThat(port.audited)
+          .satisfiesExactly(
+              line -> assertThat(line).contains("\"refused\"", "HTTP_ACCESS_DENIED"),
+              line -> assertThat(line).contains("would_refuse", "/metrics"));
     }
   }
 

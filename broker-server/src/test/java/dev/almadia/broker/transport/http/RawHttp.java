@@ -82,6 +82,12 @@ public final class RawHttp implements Closeable {
     return this;
   }
 
+  /** Unlike a close, this also ends a unary call. */
+  void reset() throws IOException {
+    socket.setSoLinger(true, 0);
+    socket.close();
+  }
+
   RawHttp endOutput() throws IOException {
     socket.shutdownOutput();
     return this;

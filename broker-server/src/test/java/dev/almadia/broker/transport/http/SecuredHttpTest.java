@@ -211,6 +211,45 @@ class SecuredHttpTest {
     assertRefused(call(tls, "GET /contexts", "", basic("connect:wrong")), 40101);
   }
 
+  @Test
+  void aPasswordMayBeginLikeAnApiKey() throws Exception {
+    administer("SetPassword", "{'name':'alm_user','password':'alm_long-enough'}");
+
+    assertThat(call(tls, WHO, "", basic("alm_user:alm_long-enough")).text())
+        .contains("key:alm_user");
+  }
+
+  @Test
+  void aReadNeedsOneCallAndCountsAgainstTheRateOfReads() throws Exception {
+    call(
+        admin,
+        "POST /almadia.v1.TopicService/CreateTopic",
+        "{\"topic\":{\"topic\":\"paced\",\"partitions\":1,\"config\":{\"compaction\":\"COMPACTION_ON\"}}}",
+        RawHttp.JSON);
+    await()
+        .until(
+            () ->
+                call(admin, "POST /v1/topics/paced/records?key=k", "x".repeat(10_000)).status()
+                    == 200);
+    administer(
+        "GrantRole",
+        "{'binding':{'principal':'jwt:slow','role':'ACCESS_ROLE_READER','topicPatterns':['paced']}}");
+    administer("SetQuota", "{'quota':{'principal':'jwt:slow','maxCalls':1}}");
+
+    assertThat(
+            call(tls, "GET /v1/topics/paced/records?decode&follow&count=1", "", bearer("slow"))
+                .text())
+        .contains("xxx")
+        .doesNotContain("max_calls");
+
+    administer("SetQuota", "{'quota':{'principal':'jwt:slow','outBytesPerSecond':1}}");
+    String latest = "GET /v1/topics/paced/latest?key=k";
+    assertThat(call(tls, latest, "", bearer("slow")).status()).isEqualTo(200);
+    for (String read : List.of(latest, TestFront.FETCH, "POST /v1/topics/paced/queues/q/receive")) {
+      assertThat(call(tls, read, "", bearer("slow")).text()).contains("out_bytes_per_second");
+    }
+  }
+
   private static String basic(String pair) {
     return "authorization: Basic "
         + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8));

@@ -5,25 +5,31 @@ import static dev.almadia.broker.transport.http.RawHttp.JSON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.config.HttpAccess;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
+import dev.almadia.broker.metadata.core.access.ApiTokens;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.ManualTime;
 import dev.almadia.broker.security.SecurityRuntime;
 import dev.almadia.broker.security.audit.AuditLog;
 import dev.almadia.broker.security.auth.Authenticator;
+import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.broker.transport.http.RawHttp.Response;
+import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.DecodeResponse;
@@ -32,6 +38,7 @@ import dev.almadia.v1.FetchResponse;
 import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.ListSchemasRequest;
 import dev.almadia.v1.ListSchemasResponse;
+import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
@@ -54,11 +61,14 @@ import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -86,10 +96,22 @@ final class TestFront implements Closeable {
   /** A scrape waits while a test holds it. */
   final ReentrantLock rendering = new ReentrantLock();
 
+  final ManualTime time = new ManualTime();
+  final Map<String, PrincipalQuota> quotas = new ConcurrentHashMap<>();
+  final MemoryBounds memory;
   final HttpFront front;
+  private volatile AccessImage keys = AccessImage.EMPTY;
   private final List<RawHttp> clients = new ArrayList<>();
 
   TestFront(HttpLimits limits, Map<String, String> settings) throws Exception {
+    this(limits, settings, 200 << 20);
+  }
+
+  /** Requests and responses may each take so many bytes. */
+  TestFront(HttpLimits limits, Map<String, String> settings, long bytes) throws Exception {
+    var bounds =
+        Map.of(Bound.REQUESTS.setting().key(), bytes, Bound.RESPONSES.setting().key(), bytes);
+    memory = new MemoryBounds(1, new BrokerConfig.Memory(0, 0, 0, 0, 0, 0, 0, bounds));
     GrpcServers servers = new GrpcServers(new SimpleMeterRegistry(), method -> Decision.ok(), 10);
     front =
         HttpFront.start(
@@ -107,7 +129,8 @@ final class TestFront implements Closeable {
                       servers.forHttp(new Subjects().bindService()),
                       servers.forHttp(new Jobs().bindService()));
                 },
-                security(settings.containsKey("metrics-open"))),
+                security(settings.containsKey("metrics-open")),
+                memory),
             limits);
   }
 
@@ -121,7 +144,7 @@ final class TestFront implements Closeable {
   }
 
   private HttpSecurity security(boolean metricsOpen) {
-    SecurityRuntime runtime = new ManualTime().runtime;
+    SecurityRuntime runtime = time.runtime;
     var state = new AccessControl.State(() -> MetadataImage.EMPTY, mode::get, () -> true, () -> "");
     return new HttpSecurity(
         BrokerTls.NONE,
@@ -130,11 +153,9 @@ final class TestFront implements Closeable {
             SecurityConfig.NONE,
             state,
             new Authenticator(
-                null,
-                () -> AccessImage.EMPTY,
-                () -> CompletableFuture.completedFuture(Decision.Ok.OK),
-                runtime),
+                null, () -> keys, () -> CompletableFuture.completedFuture(Decision.Ok.OK), runtime),
             new AuditLog(runtime, audited::add)),
+        new Quotas(quotas::get, runtime),
         null,
         metricsOpen);
   }
@@ -145,6 +166,23 @@ final class TestFront implements Closeable {
             Map.of("broker-id", "1", "data", "unused", "initial-brokers", "1=127.0.0.1:1"));
     all.putAll(settings);
     return ConfigLoader.load(null, all).network().httpAccess();
+  }
+
+  /** Creates an API key and returns its header. In observe mode, a key counts without TLS. */
+  String team(String name) {
+    mode.set(SecurityMode.SECURITY_MODE_OBSERVE);
+    String token =
+        ApiTokens.format(
+            Arrays.copyOf(name.getBytes(StandardCharsets.UTF_8), ApiTokens.RANDOM_BYTES));
+    ChangeAccess.Builder change = ChangeAccess.newBuilder();
+    change
+        .addPutKeysBuilder()
+        .setSha256(ApiTokens.hash(token))
+        .getKeyBuilder()
+        .setId(ApiTokens.idOf(token))
+        .setName(name);
+    keys = keys.apply(keys.revision() + 1, change.build());
+    return "authorization: Bearer " + token;
   }
 
   RawHttp connect() throws IOException {
@@ -160,6 +198,12 @@ final class TestFront implements Closeable {
 
   Response call(String line, String body, String... headers) throws IOException {
     return RawHttp.call(front.port(), line, ByteString.copyFromUtf8(body), headers);
+  }
+
+  void resetClients() throws IOException {
+    for (RawHttp client : clients) {
+      client.reset();
+    }
   }
 
   void assertMonitored(String... headers) throws IOException {
