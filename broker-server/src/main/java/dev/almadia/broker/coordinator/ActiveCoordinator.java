@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
+import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.MemberReport;
@@ -94,13 +95,23 @@ final class ActiveCoordinator {
   }
 
   /** Logs a refusal for lack of room, because Kafka's responses carry no explanation. */
-  void warnIfFull(CoordinatorMachine machine, String group, KafkaGroupResponse response) {
+  void warnIfFull(
+      CoordinatorMachine machine, KafkaGroupRequest request, KafkaGroupResponse response) {
     boolean isCommit = response.getError() == GroupCode.INVALID_COMMIT_OFFSET_SIZE.number();
     boolean isMember = response.getError() == GroupCode.COORDINATOR_NOT_AVAILABLE.number();
     if ((!isCommit && !isMember) || clockMs.getAsLong() < nextWarningMs) {
       return;
     }
     nextWarningMs = clockMs.getAsLong() + WARNING_INTERVAL_MS;
+    String group = request.getGroup();
+    if (request.hasPrincipal()) {
+      LOG.warn(
+          "Kafka group '{}' has no room for more offsets. The limits are {} offsets and {} KiB for a group, and group-memory-bytes. Delete unused groups or offsets, or shorten their metadata",
+          SafeText.of(group),
+          FrozenLimits.PARTITIONS_OF_GROUP_MAX,
+          FrozenLimits.KAFKA_COMMIT_BYTES_MAX >> 10);
+      return;
+    }
     LOG.warn(
         "Coordinator {} has no room for more {} of Kafka group '{}'. Its {} groups take {} KiB. The limits are {} KiB and {}. Delete unused groups or offsets, or shorten their metadata",
         raftGroupId - MetadataImage.FIRST_COORDINATOR_RAFT_GROUP,

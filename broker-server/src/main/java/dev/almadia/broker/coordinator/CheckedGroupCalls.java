@@ -39,11 +39,13 @@ import org.jspecify.annotations.Nullable;
 final class CheckedGroupCalls {
   private final GroupCalls calls;
   private final Visibility visible;
+  private final String principal;
   private final Context call = Context.current();
   private Set<String> named = Set.of();
 
   /** Call it on the thread of the call's handler. */
-  CheckedGroupCalls(GroupCalls calls, Visibility visible) {
+  CheckedGroupCalls(GroupCalls calls, Visibility visible, String principal) {
+    this.principal = principal;
     this.calls = calls;
     this.visible = visible;
   }
@@ -135,7 +137,8 @@ final class CheckedGroupCalls {
 
   /** Changes a group; fails with what the coordinator refused it for. */
   CompletableFuture<GroupResult> change(GroupCommand command, @Nullable Deadline deadline) {
-    return CallRights.within(call, () -> calls.change(command, deadline))
+    return CallRights.within(
+            call, () -> calls.change(command.toBuilder().setOwner(principal).build(), deadline))
         .thenCompose(
             result -> {
               if (!result.hasFailure()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
+import dev.almadia.broker.coordinator.core.Admission;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
@@ -33,6 +34,7 @@ final class ConsumerProposal implements Proposal {
   private final KafkaGroupRequest request;
   private final CompletableFuture<KafkaGroupResponse> answer;
   private @Nullable CoordinatorMachine machine;
+  private @Nullable Admission admission;
   private KafkaGroupResponse withoutEntry = GroupCode.NOT_COORDINATOR.response();
 
   ConsumerProposal(
@@ -84,32 +86,39 @@ final class ConsumerProposal implements Proposal {
         withoutEntry = GroupCode.GROUP_ID_NOT_FOUND.response();
         return null;
       }
-      classic.unload(request.getGroup());
       change.setConverted(converted);
     }
-    return KafkaProposal.entryOf(broker, request.getGroup(), change, place);
+    admission = KafkaProposal.admit(broker, machine, request, change, place);
+    EntryDraft draft = admission.draft(place.nextOffset(), place.lastMaxTimestampMs());
+    if (draft != null && running != null) {
+      classic.unload(request.getGroup());
+    }
+    return draft;
   }
 
   @Override
   public void onSettled() {
-    end(withoutEntry);
+    end(admission == null ? withoutEntry : admission.refused().getKafka());
   }
 
   @Override
   public void onCommitted(long index, long term) {
     // A refused conversion leaves the group classic.
     coordinator.kafka(Objects.requireNonNull(machine)).groupChanged(request.getGroup());
-    end(machine.resultOf(index).getKafka());
+    end(Objects.requireNonNull(admission).applied(index).getKafka());
   }
 
   @Override
   public void onFailed(ProposalFailure failure) {
+    if (admission != null) {
+      admission.end();
+    }
     answer.complete(GroupCode.NOT_COORDINATOR.response());
   }
 
   private void end(KafkaGroupResponse response) {
     if (machine != null) {
-      coordinator.warnIfFull(machine, request.getGroup(), response);
+      coordinator.warnIfFull(machine, request, response);
       coordinator.renewLease(
           request.getGroup(),
           machine.consumer(request.getGroup(), request.getSender().getMemberId()));

@@ -4,13 +4,7 @@ package dev.almadia.broker.coordinator;
 import dev.almadia.broker.coordinator.core.CoordinatorListener;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.TransactionTable;
-import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.internal.v1.DecisionPart;
-import dev.almadia.internal.v1.GroupResult;
-import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.GroupView;
 import java.util.List;
 import java.util.Map;
@@ -45,13 +39,15 @@ public final class CoordinatorMachines {
   }
 
   private final Consumer<GroupView> views;
+  private final CoordinatorCapacities capacities;
   private final Map<Long, CoordinatorMachine> machines = new ConcurrentHashMap<>();
 
   // Set once, before the first group is opened; read by shards.
   private volatile @Nullable Events events;
   private volatile @Nullable DecisionEvents decisions;
 
-  public CoordinatorMachines(Consumer<GroupView> views) {
+  public CoordinatorMachines(Consumer<GroupView> views, CoordinatorCapacities capacities) {
+    this.capacities = capacities;
     this.views = views;
   }
 
@@ -63,19 +59,6 @@ public final class CoordinatorMachines {
   /** Sets the listener for transactions. Call it before the broker starts. */
   public void listenToDecisions(DecisionEvents listener) {
     decisions = listener;
-  }
-
-  /** The way to append commands to the coordinators that this broker leads. */
-  public static ReplicatedCommands<CoordinatorMachine, GroupResult> commands(BrokerContext broker) {
-    return new ReplicatedCommands<>(
-        broker.brokerId(),
-        broker.raft(),
-        new ReplicatedCommands.Target<>(
-            CoordinatorMachine.class,
-            EntryKind.CONTROL,
-            TopicNames.GROUPS,
-            MetadataImage.FIRST_COORDINATOR_RAFT_GROUP,
-            CoordinatorMachine::resultOf));
   }
 
   /** The state of a coordinator, null if this broker has no replica of it. */
@@ -114,13 +97,15 @@ public final class CoordinatorMachines {
                   hearing.viewChanged(view);
                 }
               }
-            });
+            },
+            capacities.open(coordinator));
     machines.put(coordinator, machine);
     return machine;
   }
 
   public void closed(long coordinator) {
     machines.remove(coordinator);
+    capacities.close(coordinator);
     tell(hearing -> hearing.closed(coordinator));
   }
 

@@ -98,8 +98,11 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
       return Async.refused(noCoordinator(0));
     }
     int number = numberOf(command.getGroup());
+    // A leader of an earlier version would append a field that it does not know.
+    GroupCommand sent =
+        CoordinatorCommands.hasOwners(broker) ? command : command.toBuilder().clearOwner().build();
     ChangeGroupRequest request =
-        ChangeGroupRequest.newBuilder().setCoordinator(number).setCommand(command).build();
+        ChangeGroupRequest.newBuilder().setCoordinator(number).setCommand(sent).build();
     return call(
         number,
         CoordinatorServiceGrpc.getChangeGroupMethod(),
@@ -234,10 +237,14 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
       return Async.refused(noCoordinator(0));
     }
     int number = numberOf(request.getGroup());
+    KafkaGroupRequest.Builder sent = request.toBuilder().setCoordinator(number).clearPrincipal();
+    if (CoordinatorCommands.hasOwners(broker)) {
+      sent.setPrincipal(request.getPrincipal());
+    }
     return call(
         number,
         CoordinatorServiceGrpc.getKafkaGroupMethod(),
-        request.toBuilder().setCoordinator(number).build(),
+        sent.build(),
         Forwarder.Effect.WRITE,
         local::kafka,
         request.hasJoin() || request.hasSync() ? broker.deadlineAfter(REBALANCE_MS_MAX) : null);

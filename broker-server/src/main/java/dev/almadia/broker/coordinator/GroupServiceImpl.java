@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -89,7 +90,8 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
 
   /** The groups as the current caller sees them. Must be called on the handler's thread. */
   private CheckedGroupCalls groups() {
-    return new CheckedGroupCalls(calls, broker.access().visibleTo(CallContext.current().caller()));
+    Caller caller = CallContext.current().caller();
+    return new CheckedGroupCalls(calls, broker.access().visibleTo(caller), caller.principal());
   }
 
   private OffsetCommits commits() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
+import dev.almadia.broker.coordinator.core.Admission;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
@@ -10,7 +11,6 @@ import dev.almadia.internal.v1.KafkaGroupChange;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.raft.core.EntryDraft;
-import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.shard.Proposal;
 import dev.almadia.raft.shard.ProposalFailure;
 import dev.almadia.raft.shard.StateMachine;
@@ -31,6 +31,7 @@ final class KafkaProposal implements Proposal {
 
   private @Nullable CoordinatorMachine machine;
   private KafkaCoordinator.@Nullable Step step;
+  private @Nullable Admission admission;
 
   /** Takes over if the group turns out to be under the consumer protocol. */
   private @Nullable ConsumerProposal consumer;
@@ -67,23 +68,31 @@ final class KafkaProposal implements Proposal {
     }
     step = coordinator.kafka(machine).handle(withJoinTime(place.nowMs()), this::reply);
     KafkaGroupChange change = step.change();
-    return change == null ? null : entryOf(broker, request.getGroup(), change.toBuilder(), place);
+    if (change == null) {
+      return null;
+    }
+    admission = admit(broker, machine, request, change.toBuilder(), place);
+    return admission.draft(place.nextOffset(), place.lastMaxTimestampMs());
   }
 
-  static EntryDraft entryOf(
-      BrokerContext broker, String group, KafkaGroupChange.Builder change, Place place) {
+  static Admission admit(
+      BrokerContext broker,
+      CoordinatorMachine machine,
+      KafkaGroupRequest request,
+      KafkaGroupChange.Builder change,
+      Place place) {
     GroupCommand command =
         GroupCommand.newBuilder()
-            .setGroup(group)
+            .setGroup(request.getGroup())
+            .setOwner(request.getPrincipal())
             .setTimeMs(place.nowMs())
             .setKafka(change.setMetadataRevision(broker.image().revision()))
             .build();
-    return new EntryDraft(
-        EntryKind.CONTROL, place.nextOffset(), place.lastMaxTimestampMs(), command.toByteArray());
+    return machine.admit(command, CoordinatorCommands.hasOwners(broker));
   }
 
   private void reply(KafkaGroupResponse response) {
-    coordinator.warnIfFull(Objects.requireNonNull(machine), request.getGroup(), response);
+    coordinator.warnIfFull(Objects.requireNonNull(machine), request, response);
     answer.complete(response);
   }
 
@@ -101,7 +110,7 @@ final class KafkaProposal implements Proposal {
     if (consumer != null) {
       consumer.onSettled();
     } else {
-      end(GroupCode.NONE.response());
+      end(admission == null ? GroupCode.NONE.response() : admission.refused().getKafka());
     }
   }
 
@@ -110,12 +119,17 @@ final class KafkaProposal implements Proposal {
     if (consumer != null) {
       consumer.onCommitted(index, term);
     } else {
-      end(Objects.requireNonNull(machine).resultOf(index).getKafka());
+      end(Objects.requireNonNull(admission).applied(index).getKafka());
     }
   }
 
   @Override
   public void onFailed(ProposalFailure failure) {
+    if (consumer != null) {
+      consumer.onFailed(failure);
+    } else if (admission != null) {
+      admission.end();
+    }
     end(GroupCode.NOT_COORDINATOR.response());
   }
 

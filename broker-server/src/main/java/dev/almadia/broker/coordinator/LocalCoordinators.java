@@ -11,13 +11,13 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.produce.KafkaConfirmations;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Loop;
-import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.internal.v1.ChangeGroupRequest;
 import dev.almadia.internal.v1.ChangeGroupResponse;
@@ -69,11 +69,15 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   private static final long LOG_ENTRIES_MAX = 50_000;
 
   private static final long LOG_ENTRIES_KEPT = 5_000;
+
+  /** When room is short, one entry forgets the outcomes of about this time. */
+  private static final long FORGET_MS = 2_000;
+
   static final int OVERHEAD_BYTES = 64;
 
   private final BrokerContext broker;
   private final CoordinatorMachines machines;
-  private final ReplicatedCommands<CoordinatorMachine, GroupResult> commands;
+  private final CoordinatorCommands commands;
 
   /** The coordinators with a confirmed leader on this broker, by Raft group. */
   private final Map<Long, ActiveCoordinator> active = new ConcurrentHashMap<>();
@@ -85,7 +89,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   LocalCoordinators(BrokerContext broker, CoordinatorMachines machines) {
     this.broker = broker;
     this.machines = machines;
-    this.commands = CoordinatorMachines.commands(broker);
+    this.commands = new CoordinatorCommands(broker);
   }
 
   /** Starts reconciling, until the broker's timers stop. */
@@ -182,21 +186,29 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
       Async.detach(append(coordinator.raftGroupId(), command));
     }
     expireKafkaMembers(coordinator, coordinator.kafka(machine));
-    expireKafkaTransactions(coordinator.raftGroupId(), machine.transactions(), now);
+    expireTransactions(coordinator.raftGroupId(), machine, now);
     GroupView view = broker.raft().view(coordinator.raftGroupId());
     if (view != null && view.appliedIndex() - view.firstIndex() > LOG_ENTRIES_MAX) {
       broker.raft().advanceLogStart(view.groupId(), view.appliedIndex() - LOG_ENTRIES_KEPT);
     }
   }
 
-  private void expireKafkaTransactions(
-      long coordinator, TransactionTable table, GroupReconciler.Now now) {
+  /**
+   * A refused commit does not move the log's time, so outcomes that take scarce room need an entry
+   * to go.
+   */
+  private void expireTransactions(
+      long coordinator, CoordinatorMachine machine, GroupReconciler.Now now) {
+    TransactionTable table = machine.transactions();
+    boolean isShort =
+        table.outcomeCount() > FrozenLimits.OUTCOMES_KEPT
+            || (CoordinatorCommands.hasOwners(broker) && machine.isShortOfOutcomes());
     long deadlineMs = table.kafka().deadlineMs();
     long timeMs =
-        deadlineMs == Long.MAX_VALUE
+        deadlineMs == Long.MAX_VALUE && !isShort
             ? 0
             : table.outcomes().leaderTimeMs(now.sinceEpochMs(), broker.nanoTime());
-    if (deadlineMs <= timeMs) {
+    if (deadlineMs <= timeMs || (isShort && table.outcomes().hasDeadlineUpTo(timeMs - FORGET_MS))) {
       Async.detach(
           append(
               coordinator,
@@ -308,7 +320,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
     return commands.propose(
         coordinator,
         command.getSerializedSize(),
-        nowMs -> command.toBuilder().setTimeMs(nowMs).build().toByteArray());
+        (machine, nowMs) -> command.toBuilder().setTimeMs(nowMs).build());
   }
 
   /** Answers as soon as the group's revision differs from the one in the request. */

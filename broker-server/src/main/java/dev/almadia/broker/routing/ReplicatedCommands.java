@@ -129,7 +129,8 @@ public final class ReplicatedCommands<M extends StateMachine, R> {
     return errorOf(self, target.topic(), (int) (raftGroupId - target.firstRaftGroupId()), failure);
   }
 
-  static BrokerError errorOf(int self, String topic, int partition, ProposalFailure failure) {
+  public static BrokerError errorOf(
+      int self, String topic, int partition, ProposalFailure failure) {
     return switch (failure) {
       case NOT_LEADER, NOT_READY, NO_SUCH_GROUP -> Errors.noLeader(topic, partition);
       // Commands are written while any space is left, so they are not refused for a full disk.

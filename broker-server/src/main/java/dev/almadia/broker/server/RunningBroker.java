@@ -15,6 +15,7 @@ import dev.almadia.broker.cluster.membership.RepairNote;
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.coordinator.CoordinatorCapacities;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -112,7 +113,7 @@ public final class RunningBroker implements ControlContext {
   private final PeerConnections peers;
   private final RaftNode node;
   private final Router router;
-  private final CoordinatorMachines coordinatorMachines = new CoordinatorMachines(this::onView);
+  private final CoordinatorMachines coordinatorMachines;
   private final ReadPool readPool;
   private final LocalPartitions partitions;
   private final PartitionManager manager;
@@ -158,6 +159,8 @@ public final class RunningBroker implements ControlContext {
       BrokerConfig config, Base base, BiConsumer<String, Throwable> onFatal, Restarts restarts) {
     this.config = config;
     memory = new MemoryBounds(config.brokerId(), config.memory());
+    coordinatorMachines =
+        new CoordinatorMachines(this::onView, new CoordinatorCapacities(memory, this::nanoTime));
     this.identity = base.identity();
     TimedReads reads = new TimedReads(base.platform().environment()::nanoTime);
     this.store = reads.of(LogStore.class, base.store());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.membership.RepairNote;
 import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.coordinator.CoordinatorCapacities;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.core.Commands;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -88,7 +89,8 @@ class PartitionManagerTest {
     return new PartitionManager(
         broker,
         partitions,
-        new CoordinatorMachines(view -> {}),
+        new CoordinatorMachines(
+            view -> {}, new CoordinatorCapacities(MemoryBounds.detached(), () -> 0)),
         new LeaderCache(),
         new RepairNote(broker.identity()));
   }

@@ -269,7 +269,12 @@ record GroupConfigs(
   private CompletableFuture<?> changeConsumers(
       RequestContext context, String group, ConsumerGroupConfig change) {
     return calls
-        .send(KafkaGroupRequest.newBuilder().setGroup(group).setConfigure(change).build())
+        .send(
+            KafkaGroupRequest.newBuilder()
+                .setGroup(group)
+                .setPrincipal(context.caller().principal())
+                .setConfigure(change)
+                .build())
         .thenAccept(
             response -> {
               Errors error = Errors.forCode((short) response.getError());

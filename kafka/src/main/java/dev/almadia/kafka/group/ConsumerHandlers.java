@@ -80,6 +80,7 @@ final class ConsumerHandlers {
           refused(new ApiError(Errors.INVALID_GROUP_ID, length.error().message())));
     }
     return gate.sendAllowed(
+            context,
             MemberMessages.from(
                     request.groupId(), request.memberEpoch(), memberId, request.instanceId())
                 .setConsumerHeartbeat(heartbeatOf(context, request))

@@ -78,7 +78,7 @@ public final class GroupGate {
   CompletableFuture<KafkaGroupResponse> send(
       RequestContext context, Permission permission, KafkaGroupRequest request) {
     return context.allows(permission, request.getGroup())
-        ? sendAllowed(request)
+        ? sendAllowed(context, request)
         : CompletableFuture.completedFuture(refusal(Errors.GROUP_AUTHORIZATION_FAILED));
   }
 
@@ -86,6 +86,7 @@ public final class GroupGate {
   CompletableFuture<KafkaGroupResponse> delete(RequestContext context, String group) {
     return context.allows(PERMISSION_GROUP_MANAGE, group)
         ? sendAllowed(
+            context,
             KafkaGroupRequest.newBuilder()
                 .setGroup(GroupNames.storedName(group))
                 .setDeleteGroup(true)
@@ -94,11 +95,12 @@ public final class GroupGate {
   }
 
   /** Sends a request whose rights are checked. */
-  CompletableFuture<KafkaGroupResponse> sendAllowed(KafkaGroupRequest request) {
+  CompletableFuture<KafkaGroupResponse> sendAllowed(
+      RequestContext context, KafkaGroupRequest request) {
     Errors error = check(request);
     return error == Errors.NONE
         ? calls
-            .send(request)
+            .send(request.toBuilder().setPrincipal(context.caller().principal()).build())
             .thenCompose(answer -> cluster.awaitIds(topicIdsOf(answer)).thenApply(known -> answer))
             .exceptionally(
                 thrown -> refusal(KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR)))

@@ -190,7 +190,7 @@ final class OffsetWrites {
         .setProducerId(request.producerId())
         .setEpoch(request.producerEpoch())
         .setAdds(context.version() >= HOLD_ADDS_GROUP);
-    return gate.sendAllowed(hold.build())
+    return gate.sendAllowed(context, hold.build())
         .thenApply(
             answer -> {
               Errors error =
@@ -212,7 +212,9 @@ final class OffsetWrites {
         CommitQueue.class,
         () ->
             new CommitQueue(
-                gate::sendAllowed, context.executor(), context.call().context()::isCancelled));
+                commit -> gate.sendAllowed(context, commit),
+                context.executor(),
+                context.call().context()::isCancelled));
   }
 
   private KafkaOffset.Builder offsetOf(
@@ -241,6 +243,7 @@ final class OffsetWrites {
         OffsetDeleteResponseTopic::name,
         OffsetDeleteResponseTopic::setName);
     return gate.sendAllowed(
+            context,
             KafkaGroupRequest.newBuilder()
                 .setGroup(request.groupId())
                 .setDeleteOffsets(batch.offsets)

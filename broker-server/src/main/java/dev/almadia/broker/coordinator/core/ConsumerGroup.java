@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.kafka.ConsumerConfigs;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.ConsumerGroupConfig;
 import dev.almadia.internal.v1.DoneReset;
@@ -24,6 +25,7 @@ import java.util.function.LongSupplier;
  */
 final class ConsumerGroup {
   private final String name;
+  private String owner = FairShares.NOBODY;
   private final GroupOffsets offsets = new GroupOffsets();
   private final HeldOffsets held = new HeldOffsets();
   private final NativeProtocol nativeProtocol;
@@ -77,6 +79,7 @@ final class ConsumerGroup {
     resets.addAll(kept.getResetsList());
     held.restore(kept.getHeldList());
     config = kept.getConfig();
+    owner = kept.getOwner();
     kept.getPartitionsList()
         .forEach(
             partition ->
@@ -92,6 +95,23 @@ final class ConsumerGroup {
   /** Index of the last command that changed the group; commits do not count. */
   long revision() {
     return revision;
+  }
+
+  /** The principal that last made it grow. */
+  String owner() {
+    return owner;
+  }
+
+  void passTo(String principal) {
+    owner = principal;
+  }
+
+  /** The heap of all but its offsets and its classic members. */
+  long memberHeapBytes() {
+    return nativeProtocol.heapBytes()
+        + held.bytes()
+        + (long) HeapBytes.HELD * held.all().size()
+        + (long) HeapBytes.HISTORY * resets.size();
   }
 
   long metadataRevision() {
@@ -253,7 +273,7 @@ final class ConsumerGroup {
   /** The complete state, as stored in a checkpoint. */
   GroupRecord record() {
     GroupRecord.Builder group =
-        nativeProtocol.addTo(head()).addAllResets(resets).addAllHeld(held.all());
+        nativeProtocol.addTo(head()).addAllResets(resets).addAllHeld(held.all()).setOwner(owner);
     for (PartitionRecord offset : offsets.all()) {
       PartitionRecord owner = nativeProtocol.owner(PartitionKey.of(offset.getSource()));
       group.addPartitions(owner == null ? offset : NativeProtocol.withOwner(offset, owner));

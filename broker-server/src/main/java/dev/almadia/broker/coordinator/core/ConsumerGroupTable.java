@@ -57,6 +57,7 @@ final class ConsumerGroupTable {
   private long kafkaMemberBytes;
 
   private final RecentMarkers markers;
+  private final GroupUsage usage;
 
   /** The groups that were given offsets to hold, by transaction. */
   private final Map<String, Set<String>> holders = new HashMap<>();
@@ -65,13 +66,19 @@ final class ConsumerGroupTable {
     this(GroupsState.getDefaultInstance());
   }
 
-  /** Restores a table from a checkpoint. */
   ConsumerGroupTable(GroupsState state) {
+    this(state, Capacity.UNLIMITED);
+  }
+
+  /** Restores a table from a checkpoint. */
+  ConsumerGroupTable(GroupsState state, Capacity capacity) {
+    usage = new GroupUsage(groups, capacity);
     lastSessionId = state.getLastSessionId();
     markers = new RecentMarkers(state.getMarkers());
     for (GroupRecord kept : state.getGroupsList()) {
       groups.put(kept.getGroup(), new ConsumerGroup(kept, this::nextSessionId));
       kept.getHeldList().forEach(held -> noteHolder(held.getTransactionId(), kept.getGroup()));
+      usage.update(kept.getGroup(), kept.getOwner());
     }
     bytes = groups.values().stream().mapToLong(ConsumerGroup::bytes).sum();
     kafkaMemberBytes =
@@ -141,6 +148,7 @@ final class ConsumerGroupTable {
   GroupResult change(long index, GroupCommand command) {
     return counting(
         command.getGroup(),
+        command.getOwner(),
         () -> {
           ConsumerGroup group = groups.get(command.getGroup());
           boolean hadConsumers = group != null && group.nativeProtocol().hasConsumers();
@@ -160,6 +168,7 @@ final class ConsumerGroupTable {
       if (group != null) {
         counting(
             name,
+            "",
             () -> {
               group
                   .held()
@@ -179,17 +188,26 @@ final class ConsumerGroupTable {
     return !holders.isEmpty();
   }
 
+  GroupUsage usage() {
+    return usage;
+  }
+
   RecentMarkers markers() {
     return markers;
   }
 
   /** Runs a change that may create, alter or delete this one group, and updates the sums. */
-  private <T> T counting(String name, Supplier<T> change) {
+  private <T> T counting(String name, String owner, Supplier<T> change) {
     long bytesBefore = bytesOf(name);
     long memberBytesBefore = kafkaMemberBytesOf(name);
     T result = change.get();
     bytes += bytesOf(name) - bytesBefore;
     kafkaMemberBytes += kafkaMemberBytesOf(name) - memberBytesBefore;
+    ConsumerGroup group = groups.get(name);
+    if (group != null && !owner.isEmpty()) {
+      group.passTo(owner);
+    }
+    usage.update(name, owner);
     return result;
   }
 
@@ -370,7 +388,7 @@ final class ConsumerGroupTable {
 
   /** Sets all offsets of a transaction, or none. Each must continue from what is committed. */
   Decision<Ok> compareAndCommit(long index, GroupCommand command) {
-    return counting(command.getGroup(), () -> commitAllOrNone(index, command));
+    return counting(command.getGroup(), command.getOwner(), () -> commitAllOrNone(index, command));
   }
 
   private Decision<Ok> commitAllOrNone(long index, GroupCommand command) {

@@ -2,11 +2,14 @@
 package dev.almadia.broker.coordinator.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.coordinator.core.Capacity.Growth;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.NewerFields;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
@@ -39,8 +42,9 @@ import org.jspecify.annotations.Nullable;
  * The state machine of a coordinator: members, assignments and committed offsets of its groups, and
  * the transactions that it decides. Shard thread only.
  *
- * <p>The leader appends commands unchecked. Every replica validates them when it applies them, with
- * the same result. So many commands can be in flight without waiting for each other.
+ * <p>The leader checks only that a command has room ({@link Admission}). Every replica validates
+ * commands when it applies them, with the same result. So many commands can be in flight without
+ * waiting for each other.
  */
 public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.StoredGroups {
   /**
@@ -59,6 +63,10 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
   private static final int KAFKA_CODES_PER_OFFSET = 4;
 
   private final CoordinatorListener listener;
+  private final Capacity capacity;
+
+  /** The number of proposals that wait. Without any, as on a follower, no result is kept. */
+  private int proposals;
 
   /** Recent results by log index, oldest first; not part of the checkpoint. */
   private final Map<Long, GroupResult> results = new LinkedHashMap<>();
@@ -67,17 +75,73 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
   private int offsetsKept;
 
   /** The replicated state; replaced by a restore. */
-  private ConsumerGroupTable table = new ConsumerGroupTable();
+  private ConsumerGroupTable table;
 
   private TransactionTable transactions;
 
   // Written by the shard thread, read by the sweeper.
   private volatile boolean isHolding;
 
+  /** A state machine outside a broker. It counts nothing, and keeps the recent results. */
   public CoordinatorMachine(CoordinatorListener listener) {
+    this(listener, Capacity.UNLIMITED);
+    proposals = 1;
+  }
+
+  public CoordinatorMachine(CoordinatorListener listener, Capacity capacity) {
+    this.capacity = capacity;
+    this.table = new ConsumerGroupTable(GroupsState.getDefaultInstance(), capacity);
     this.listener = listener;
     this.transactions =
-        new TransactionTable(TransactionsState.getDefaultInstance(), listener::decided);
+        new TransactionTable(TransactionsState.getDefaultInstance(), listener::decided, capacity);
+  }
+
+  /**
+   * Checks a command before the leader appends it.
+   *
+   * @param hasOwners whether the cluster uses the feature "owners"
+   */
+  public Admission admit(GroupCommand command, boolean hasOwners) {
+    proposals++;
+    return new Admission(this, capacity, command, hasOwners);
+  }
+
+  void proposalEnded() {
+    if (--proposals == 0) {
+      results.clear();
+      offsetsKept = 0;
+    }
+  }
+
+  GroupResult takeResult(long index) {
+    GroupResult result = resultOf(index);
+    offsetsKept -= offsetsIn(result);
+    results.remove(index);
+    return result;
+  }
+
+  /** Whether outcomes should go from their deadlines on, when they count for nobody. */
+  public boolean isShortOfOutcomes() {
+    return capacity.isShort(Growth.of(FairShares.NOBODY, ""));
+  }
+
+  ConsumerGroupTable table() {
+    return table;
+  }
+
+  @Override
+  public boolean admitsMembers(String group, String principal, long heapBytes) {
+    Decision<Runnable> room =
+        capacity.reserve(table.usage().growthOf(group, principal, 0, 2 * heapBytes, 0));
+    if (!room.isRefused()) {
+      room.value().run();
+    }
+    return !room.isRefused();
+  }
+
+  @Override
+  public void countMembers(String group, String principal, long heapBytes) {
+    table.usage().update(group, principal, heapBytes);
   }
 
   /** The transactions that this coordinator decides. */
@@ -303,6 +367,9 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
   }
 
   private void keep(long index, GroupResult result) {
+    if (proposals == 0) {
+      return;
+    }
     results.put(index, result);
     offsetsKept += offsetsIn(result);
     Iterator<GroupResult> oldest = results.values().iterator();
@@ -337,8 +404,9 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
     if (kept == null) {
       throw new IllegalStateException("no state of groups in " + state.length + " bytes");
     }
-    table = new ConsumerGroupTable(kept);
-    transactions = new TransactionTable(kept.getTransactions(), listener::decided);
+    capacity.clear();
+    table = new ConsumerGroupTable(kept, capacity);
+    transactions = new TransactionTable(kept.getTransactions(), listener::decided, capacity);
   }
 
   private static @Nullable GroupsState stateOf(byte[] state) {

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class GroupOffsets {
   private final NavigableMap<PartitionKey, PartitionRecord> records = new TreeMap<>();
   private long bytes;
+  private long heapBytes;
+  private int storedCount;
 
   /** Whether a client has committed it. A negative offset of a Kafka client is no position. */
   static boolean isStored(PartitionRecord record) {
@@ -80,9 +82,28 @@ final class GroupOffsets {
   void put(PartitionRecord record) {
     PartitionRecord before = records.put(PartitionKey.of(record.getSource()), record);
     bytes += CheckpointBytes.ofPartition(record) - CheckpointBytes.ofPartition(before);
+    count(before, -1);
+    count(record, 1);
   }
 
   void remove(PartitionKey key) {
-    bytes -= CheckpointBytes.ofPartition(records.remove(key));
+    PartitionRecord before = records.remove(key);
+    bytes -= CheckpointBytes.ofPartition(before);
+    count(before, -1);
+  }
+
+  private void count(@Nullable PartitionRecord record, int sign) {
+    long its = HeapBytes.ofOffset(record);
+    heapBytes += sign * its;
+    storedCount += sign * Long.signum(its);
+  }
+
+  /** The heap of the records that have an offset. */
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  int uncommittedCount() {
+    return records.size() - storedCount;
   }
 }

@@ -130,9 +130,7 @@ final class KafkaChange {
     }
     long addedBytes =
         join.getSerializedSize() - (before == null ? 0L : before.getJoin().getSerializedSize());
-    return fits(group, addedBytes, FrozenLimits.KAFKA_JOIN_BYTES_MAX)
-        ? GroupCode.NONE
-        : GroupCode.COORDINATOR_NOT_AVAILABLE;
+    return fits(group, addedBytes, FrozenLimits.KAFKA_JOIN_BYTES_MAX) ? GroupCode.NONE : noRoom();
   }
 
   private GroupCode configure(ConsumerGroup group) {
@@ -144,7 +142,7 @@ final class KafkaChange {
         group,
         next.getSerializedSize() - (long) group.config().getSerializedSize(),
         FrozenLimits.KAFKA_COMMIT_BYTES_MAX)) {
-      return GroupCode.COORDINATOR_NOT_AVAILABLE;
+      return noRoom();
     }
     group.configure(next, index);
     table.keepUnlessEmpty(group);
@@ -158,7 +156,7 @@ final class KafkaChange {
     }
     long addedBytes = CheckpointBytes.ofGeneration(change.getStore()) - group.classic().bytes();
     if (!fits(group, addedBytes, FrozenLimits.KAFKA_JOIN_BYTES_MAX)) {
-      return GroupCode.COORDINATOR_NOT_AVAILABLE;
+      return noRoom();
     }
     group.store(change.getStore(), index);
     table.keep(group);
@@ -245,8 +243,18 @@ final class KafkaChange {
 
   /** Only growth needs room, so a full coordinator still serves the groups that it has. */
   private boolean fits(ConsumerGroup group, long addedBytes, long bytesMax) {
+    if (command.getAdmitted()) {
+      // One message between brokers must still hold the group.
+      return addedBytes <= 0 || group.bytes() + addedBytes <= bytesMax;
+    }
     long newGroupBytes = table.find(group.name()) == null ? group.bytes() : 0;
     return addedBytes <= 0 || table.bytes() + newGroupBytes + addedBytes <= bytesMax;
+  }
+
+  private GroupCode noRoom() {
+    return command.getAdmitted()
+        ? GroupCode.GROUP_MAX_SIZE_REACHED
+        : GroupCode.COORDINATOR_NOT_AVAILABLE;
   }
 
   private KafkaGroupResponse deleteOffsets(ConsumerGroup group) {

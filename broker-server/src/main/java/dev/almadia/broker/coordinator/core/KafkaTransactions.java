@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.coordinator.core.Capacity.Resource;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.internal.v1.DecisionPart;
+import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.KafkaEnd;
 import dev.almadia.internal.v1.KafkaMarker;
 import dev.almadia.internal.v1.KafkaOutcome;
@@ -37,7 +39,8 @@ public final class KafkaTransactions {
 
   private record Open(String name, Set<Long> participants) {}
 
-  private final TransactionalIds ids = new TransactionalIds(this::isBusy);
+  private final TransactionalIds ids;
+  private final Capacity capacity;
 
   /** The earliest deadline comes first. */
   private final NavigableMap<TransactionId, Open> open = new TreeMap<>();
@@ -53,7 +56,10 @@ public final class KafkaTransactions {
   /** The markers that the open transactions will need. */
   private int reserved;
 
-  KafkaTransactions(TransactionalIdsState state, UndeliveredDecisions undelivered) {
+  KafkaTransactions(
+      TransactionalIdsState state, UndeliveredDecisions undelivered, Capacity capacity) {
+    this.capacity = capacity;
+    this.ids = new TransactionalIds(this::isBusy, capacity);
     this.undelivered = undelivered;
 
     for (TransactionalIdRecord id : state.getIdsList()) {
@@ -62,7 +68,7 @@ public final class KafkaTransactions {
         open.put(
             TransactionId.of(id.getTransactionId()),
             new Open(id.getName(), new TreeSet<>(id.getParticipantsList())));
-        reserved += id.getParticipantsCount();
+        reserve(id, id.getParticipantsCount());
       }
     }
     for (int at = 0; at + 2 < state.getOutcomesCount(); at += 3) {
@@ -70,6 +76,15 @@ public final class KafkaTransactions {
           new TransactionId(state.getOutcomes(at), state.getOutcomes(at + 1)),
           state.getOutcomes(at + 2) != 0);
     }
+  }
+
+  private void reserve(TransactionalIdRecord id, int markers) {
+    reserved += markers;
+    capacity.add(Resource.MARKERS, id.getOwner(), markers);
+  }
+
+  TransactionalIds ids() {
+    return ids;
   }
 
   TransactionalIdsState state() {
@@ -82,11 +97,12 @@ public final class KafkaTransactions {
   }
 
   /** Applies a command at the log's time. */
-  KafkaTransactionResponse apply(KafkaTransactionRequest request, Entry entry, long nowMs) {
+  KafkaTransactionResponse apply(GroupCommand command, Entry entry, long nowMs) {
+    KafkaTransactionRequest request = command.getKafkaTransaction();
     TransactionalIdRecord known = ids.find(request.getName());
     GroupCode code;
     if (request.hasInit()) {
-      code = init(known, request, entry, nowMs);
+      code = init(known, command, entry, nowMs);
     } else if (known == null) {
       // Flink survives only this error when it commits again after a restart.
       code = request.hasEnd() ? GroupCode.PRODUCER_FENCED : GroupCode.INVALID_PRODUCER_ID_MAPPING;
@@ -98,17 +114,19 @@ public final class KafkaTransactions {
   }
 
   private GroupCode init(
-      @Nullable TransactionalIdRecord known,
-      KafkaTransactionRequest request,
-      Entry entry,
-      long nowMs) {
+      @Nullable TransactionalIdRecord known, GroupCommand command, Entry entry, long nowMs) {
+    KafkaTransactionRequest request = command.getKafkaTransaction();
     if (known == null) {
+      if (command.getEvicts()) {
+        ids.replacedBy(request.getName(), command.getOwner(), nowMs).forEach(ids::evict);
+      }
       if (!ids.makeRoom(request.getName())) {
         return GroupCode.CONCURRENT_TRANSACTIONS;
       }
       ids.put(
           TransactionalIdRecord.newBuilder()
               .setName(request.getName())
+              .setOwner(command.getOwner())
               .setProducerId(request.getNextProducerId())
               .setPreviousProducerId(NO_PRODUCER)
               .setTimeoutMs(request.getInit())
@@ -124,7 +142,11 @@ public final class KafkaTransactions {
       decide(known, false, known.getEpoch() + 1, entry);
     }
     TransactionalIdRecord.Builder next =
-        raised(known, request).setTimeoutMs(request.getInit()).clearOutcome().setUsedMs(nowMs);
+        raised(known, request)
+            .setTimeoutMs(request.getInit())
+            .setOwner(command.getOwner())
+            .clearOutcome()
+            .setUsedMs(nowMs);
     ids.put((hasPair ? next : next.setPreviousProducerId(NO_PRODUCER)).build());
     return GroupCode.NONE;
   }
@@ -176,7 +198,7 @@ public final class KafkaTransactions {
         && reserved + added.size() + undelivered.markers() > FrozenLimits.MARKERS_MAX) {
       return GroupCode.CONCURRENT_TRANSACTIONS;
     }
-    reserved += added.size();
+    reserve(known, added.size());
     if (isOpen(known)) {
       listed.addAll(added);
       return GroupCode.NONE;
@@ -262,7 +284,7 @@ public final class KafkaTransactions {
   private void decide(TransactionalIdRecord known, boolean isCommit, int markerEpoch, Entry entry) {
     TransactionId id = TransactionId.of(known.getTransactionId());
     Set<Long> participants = Objects.requireNonNull(open.remove(id)).participants();
-    reserved -= participants.size();
+    reserve(known, -participants.size());
     outcomes.put(id, isCommit);
     if (outcomes.size() > FrozenLimits.KAFKA_OUTCOMES_KEPT) {
       outcomes.remove(outcomes.keySet().iterator().next());
@@ -280,7 +302,7 @@ public final class KafkaTransactions {
             .build();
     List<DecisionPart> parts =
         participants.stream().map(one -> part.toBuilder().setParticipant(one).build()).toList();
-    parts.forEach(undelivered::add);
+    undelivered.addAll(parts, known.getOwner());
     decided.addAll(parts);
   }
 
@@ -356,7 +378,7 @@ public final class KafkaTransactions {
     return isOpen(id) ? id.toBuilder().addAllParticipants(participantsOf(id)).build() : id;
   }
 
-  private Set<Long> participantsOf(TransactionalIdRecord id) {
+  Set<Long> participantsOf(TransactionalIdRecord id) {
     return isOpen(id)
         ? Objects.requireNonNull(open.get(TransactionId.of(id.getTransactionId()))).participants()
         : Set.of();

@@ -61,6 +61,8 @@ final class NativeProtocol implements GroupProtocol {
   /** The checkpoint bytes of the members and the owner fields. */
   private long bytes;
 
+  private long memberObjectBytes;
+
   private final LongSupplier sessionIds;
 
   /** Current members by id, including those that are away. */
@@ -177,6 +179,14 @@ final class NativeProtocol implements GroupProtocol {
     return Collections.unmodifiableCollection(owned.values());
   }
 
+  long heapBytes() {
+    return bytes()
+        + memberObjectBytes
+        + (long) HeapBytes.OWNER * owned.size()
+        + (long) HeapBytes.UNCOMMITTED * offsets.uncommittedCount()
+        + (long) HeapBytes.HISTORY * departed.size();
+  }
+
   boolean isBalancing() {
     return revokingCount > 0;
   }
@@ -288,6 +298,9 @@ final class NativeProtocol implements GroupProtocol {
   private void putMember(MemberRecord member) {
     MemberRecord before = members.put(member.getJoin().getMemberId(), member);
     bytes += CheckpointBytes.ofRecord(member) - CheckpointBytes.ofRecord(before);
+    memberObjectBytes +=
+        HeapBytes.ofObjects(member.getJoin())
+            - (before == null ? 0 : HeapBytes.ofObjects(before.getJoin()));
   }
 
   /** Marks a member as unreachable. It keeps its partitions. */
@@ -312,6 +325,7 @@ final class NativeProtocol implements GroupProtocol {
       return;
     }
     bytes -= CheckpointBytes.ofRecord(member);
+    memberObjectBytes -= HeapBytes.ofObjects(member.getJoin());
     departed.add(
         DepartedMember.newBuilder()
             .setMemberId(memberId)

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.coordinator.core.Capacity.Resource;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
@@ -23,11 +25,14 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.v1.ProducerNote;
 import dev.almadia.v1.TransactionState;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transactions that a coordinator decides: their outcomes, the decisions that partitions have
@@ -38,7 +43,9 @@ import java.util.function.Consumer;
  */
 public final class TransactionTable {
   private final Outcomes outcomes;
-  private final UndeliveredDecisions undelivered = new UndeliveredDecisions();
+  private final UndeliveredDecisions undelivered;
+  private final OutcomeUsage outcomeUsage;
+  private final Capacity capacity;
   private final Map<String, TransactionalProducer> producers = new TreeMap<>();
   private final Consumer<List<DecisionPart>> decided;
   private final KafkaTransactions kafka;
@@ -49,13 +56,17 @@ public final class TransactionTable {
    *
    * @param decided hears of each decision that is applied from now on
    */
-  TransactionTable(TransactionsState state, Consumer<List<DecisionPart>> decided) {
+  TransactionTable(
+      TransactionsState state, Consumer<List<DecisionPart>> decided, Capacity capacity) {
+    this.capacity = capacity;
+    undelivered = new UndeliveredDecisions(capacity);
     this.decided = decided;
     outcomes = new Outcomes(state.getOutcomes());
     state.getUndeliveredList().forEach(undelivered::add);
-    state.getProducersList().forEach(producer -> producers.put(producer.getProducerId(), producer));
+    state.getProducersList().forEach(this::put);
     forgottenEpoch = state.getForgottenEpoch();
-    kafka = new KafkaTransactions(state.getKafka(), undelivered);
+    kafka = new KafkaTransactions(state.getKafka(), undelivered, capacity);
+    outcomeUsage = new OutcomeUsage(outcomes, capacity);
   }
 
   /** Adds this table to a checkpoint, unless it is unused: older versions can then read that. */
@@ -86,11 +97,25 @@ public final class TransactionTable {
 
   /** Applies the command of an entry. */
   GroupResult apply(Entry entry, GroupCommand command, ConsumerGroupTable groups) {
+    List<TransactionId> open = outcomeUsage.openIn(command);
+    GroupResult result = dispatch(entry, command, groups);
+    outcomeUsage.update(command.getOwner(), open);
+    return result;
+  }
+
+  private GroupResult dispatch(Entry entry, GroupCommand command, ConsumerGroupTable groups) {
+    if (command.getEvicts() && command.hasClose()) {
+      outcomes.advance(command.getClose().getTimeMs(), 0);
+    } else if (command.getEvicts() && !command.hasKafkaTransaction()) {
+      idleProducers(command.getTimeMs(), owner -> Admission.mayEvict(command.getOwner(), owner))
+          .stream()
+          .min(Comparator.comparingLong(TransactionalProducer::getUsedMs))
+          .ifPresent(this::forget);
+    }
     if (command.hasKafkaTransaction()) {
       outcomes.advance(command.getKafkaTransaction().getTimeMs());
       kafka.expire(entry, outcomes.closedUntilMs());
-      KafkaTransactionResponse response =
-          kafka.apply(command.getKafkaTransaction(), entry, outcomes.closedUntilMs());
+      KafkaTransactionResponse response = kafka.apply(command, entry, outcomes.closedUntilMs());
       announceMarkers();
       return GroupResult.newBuilder().setKafkaTransaction(response).build();
     }
@@ -109,7 +134,7 @@ public final class TransactionTable {
       return copyNote(command.getCopy(), command.getTimeMs());
     } else if (command.hasTakeOver()) {
       outcomes.advance(command.getTimeMs());
-      return takeOver(command.getTakeOver(), command.getTimeMs());
+      return takeOver(command.getTakeOver(), command.getOwner(), command.getTimeMs());
     } else {
       Decision<Decision.Ok> verdict = commit(entry, command, groups);
       if (verdict.isRefused()) {
@@ -168,17 +193,18 @@ public final class TransactionTable {
               .setDecisionIndex(entry.index())
               .build());
     }
-    parts.forEach(undelivered::add);
+    undelivered.addAll(parts, command.getOwner());
     decided.accept(parts);
     return verdict;
   }
 
-  private static GroupCommand offsetsOf(GroupCommand command) {
+  static GroupCommand offsetsOf(GroupCommand command) {
     TransactionCommit commit = command.getCommitTransaction();
     return GroupCommand.newBuilder()
         .setTimeMs(command.getTimeMs())
         .setGroup(commit.getHandle().getGroup())
         .setCommit(commit.getOffsets())
+        .setOwner(command.getOwner())
         .build();
   }
 
@@ -200,7 +226,7 @@ public final class TransactionTable {
         : Decision.refuse(TransactionErrors.fenced(handle, epoch));
   }
 
-  private GroupResult takeOver(String name, long timeMs) {
+  private GroupResult takeOver(String name, String owner, long timeMs) {
     boolean isNew = !producers.containsKey(name);
     if (isNew
         && producers.size() >= FrozenLimits.TRANSACTIONAL_PRODUCERS_MAX
@@ -215,10 +241,11 @@ public final class TransactionTable {
     TransactionalProducer now =
         before.toBuilder()
             .setProducerId(name)
+            .setOwner(owner)
             .setEpoch((isNew ? forgottenEpoch : before.getEpoch()) + 1)
             .setUsedMs(timeMs)
             .build();
-    producers.put(name, now);
+    put(now);
     return GroupResult.newBuilder().setProducer(now).build();
   }
 
@@ -235,13 +262,12 @@ public final class TransactionTable {
             ? here.getUsedMs() < Math.min(there.getUsedMs(), copy.getProducerAdoptedMs())
             : here.getCopiedRound() <= copy.getRound())) {
       if (here == null || !here.getNote().equals(there.getNote())) {
-        GroupResult fenced = takeOver(name, timeMs);
+        GroupResult fenced = takeOver(name, FairShares.NOBODY, timeMs);
         if (fenced.hasFailure()) {
           return fenced;
         }
       }
-      producers.put(
-          name,
+      put(
           there.toBuilder()
               .setEpoch(producer(name).getEpoch())
               .setCopiedRound(copy.getRound())
@@ -264,17 +290,37 @@ public final class TransactionTable {
   }
 
   /** A producer with a note is never forgotten: it would read its source from the beginning. */
+  List<TransactionalProducer> idleProducers(long timeMs, Predicate<String> ofOwner) {
+    return producers.values().stream()
+        .filter(producer -> producer.getNote().isEmpty() && ofOwner.test(producer.getOwner()))
+        .filter(producer -> timeMs - producer.getUsedMs() >= FrozenLimits.PRODUCER_IDLE_MS)
+        .toList();
+  }
+
   private boolean maybeForgetIdle(long timeMs) {
-    List<TransactionalProducer> idle =
-        producers.values().stream()
-            .filter(producer -> producer.getNote().isEmpty())
-            .filter(producer -> timeMs - producer.getUsedMs() >= FrozenLimits.PRODUCER_IDLE_MS)
-            .toList();
-    for (TransactionalProducer producer : idle) {
-      producers.remove(producer.getProducerId());
-      forgottenEpoch = Math.max(forgottenEpoch, producer.getEpoch());
-    }
+    List<TransactionalProducer> idle = idleProducers(timeMs, owner -> true);
+    idle.forEach(this::forget);
     return !idle.isEmpty();
+  }
+
+  private void forget(TransactionalProducer producer) {
+    count(producers.remove(producer.getProducerId()), -1);
+    forgottenEpoch = Math.max(forgottenEpoch, producer.getEpoch());
+  }
+
+  private void put(TransactionalProducer producer) {
+    count(producers.put(producer.getProducerId(), producer), -1);
+    count(producer, 1);
+  }
+
+  private void count(@Nullable TransactionalProducer producer, int sign) {
+    if (producer != null) {
+      capacity.add(Resource.PRODUCERS, producer.getOwner(), sign);
+      capacity.add(
+          Resource.TRANSACTION_BYTES,
+          producer.getOwner(),
+          sign * HeapBytes.ofProducer(producer.getProducerId()));
+    }
   }
 
   /** A producer; an unknown one has epoch 0. */
@@ -284,6 +330,10 @@ public final class TransactionTable {
 
   public KafkaTransactions kafka() {
     return kafka;
+  }
+
+  public long outcomeCount() {
+    return outcomeUsage.size();
   }
 
   public Outcomes outcomes() {

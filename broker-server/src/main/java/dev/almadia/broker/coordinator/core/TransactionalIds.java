@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.coordinator.core.Capacity.Resource;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.TransactionalIdRecord;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +29,10 @@ final class TransactionalIds {
 
   private int nameBytes;
 
-  TransactionalIds(Predicate<TransactionalIdRecord> isBusy) {
+  private final Capacity capacity;
+
+  TransactionalIds(Predicate<TransactionalIdRecord> isBusy, Capacity capacity) {
+    this.capacity = capacity;
     this.isBusy = isBusy;
   }
 
@@ -37,8 +42,10 @@ final class TransactionalIds {
   }
 
   void put(TransactionalIdRecord id) {
-    if (casual.remove(id.getName()) == null && regular.remove(id.getName()) == null) {
-      nameBytes += bytesOf(id.getName());
+    TransactionalIdRecord before = remove(id.getName());
+    if (before == null || !before.getOwner().equals(id.getOwner())) {
+      count(before, -1);
+      count(id, 1);
     }
     (id.getRegular() ? regular : casual).put(id.getName(), id);
   }
@@ -53,9 +60,52 @@ final class TransactionalIds {
     return fits(name);
   }
 
-  private boolean fits(String name) {
+  boolean fits(String name) {
     return casual.size() + regular.size() < FrozenLimits.TRANSACTIONAL_IDS_MAX
         && nameBytes + bytesOf(name) <= FrozenLimits.TRANSACTIONAL_ID_BYTES_MAX;
+  }
+
+  /**
+   * The idle ids that a principal's new id may replace; none if they would not make enough room.
+   */
+  List<String> replacedBy(String name, String principal, long nowMs) {
+    List<String> replaced = new ArrayList<>();
+    int missingBytes = bytesOf(name);
+    for (Map<String, TransactionalIdRecord> kind : List.of(casual, regular)) {
+      for (TransactionalIdRecord id : kind.values()) {
+        if (missingBytes <= 0
+            || nowMs - id.getUsedMs()
+                < (id.getRegular()
+                    ? FrozenLimits.PRODUCER_IDLE_MS
+                    : FrozenLimits.CASUAL_ID_IDLE_MS)) {
+          break;
+        }
+        if (Admission.mayEvict(principal, id.getOwner()) && !isBusy.test(id)) {
+          replaced.add(id.getName());
+          missingBytes -= bytesOf(id.getName());
+        }
+      }
+    }
+    return missingBytes <= 0 ? replaced : List.of();
+  }
+
+  void evict(String name) {
+    count(remove(name), -1);
+  }
+
+  private @Nullable TransactionalIdRecord remove(String name) {
+    TransactionalIdRecord removed = regular.remove(name);
+    return removed == null ? casual.remove(name) : removed;
+  }
+
+  private void count(@Nullable TransactionalIdRecord id, int sign) {
+    if (id != null) {
+      int bytes = sign * bytesOf(id.getName());
+      nameBytes += bytes;
+      capacity.add(Resource.IDS, id.getOwner(), sign);
+      capacity.add(Resource.ID_NAME_BYTES, id.getOwner(), bytes);
+      capacity.add(Resource.TRANSACTION_BYTES, id.getOwner(), sign * HeapBytes.ofId(id.getName()));
+    }
   }
 
   void forgetIdle(long nowMs) {
@@ -71,13 +121,13 @@ final class TransactionalIds {
         }
         if (!isBusy.test(oldest)) {
           ids.remove();
-          nameBytes -= bytesOf(oldest.getName());
+          count(oldest, -1);
         }
       }
     }
   }
 
-  private static int bytesOf(String name) {
+  static int bytesOf(String name) {
     return name.getBytes(StandardCharsets.UTF_8).length;
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.coordinator.core.Capacity.Resource;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.internal.v1.DecisionPart;
 import java.util.ArrayDeque;
@@ -31,12 +33,44 @@ public final class UndeliveredDecisions {
   private int ranges;
   private int markers;
 
+  /** The principals of the transactions. A checkpoint does not name them. */
+  private final Map<String, String> owners = new HashMap<>();
+
+  private final Capacity capacity;
+
+  public UndeliveredDecisions() {
+    this(Capacity.UNLIMITED);
+  }
+
+  UndeliveredDecisions(Capacity capacity) {
+    this.capacity = capacity;
+  }
+
+  /** Adds the parts of one decision. */
+  void addAll(List<DecisionPart> parts, String owner) {
+    for (DecisionPart part : parts) {
+      if (!pending.containsKey(part.getId())) {
+        owners.put(part.getId(), owner);
+      }
+      add(part);
+    }
+  }
+
+  private void count(DecisionPart part, int sign) {
+    int addedRanges = sign * DecisionParts.size(part);
+    int addedMarkers = part.hasMarker() ? sign : 0;
+    ranges += addedRanges;
+    markers += addedMarkers;
+    String owner = owners.getOrDefault(part.getId(), FairShares.NOBODY);
+    capacity.add(Resource.RANGES, owner, addedRanges);
+    capacity.add(Resource.MARKERS, owner, addedMarkers);
+  }
+
   /** Adds a part after all earlier decisions. */
   public void add(DecisionPart part) {
     queues.computeIfAbsent(part.getParticipant(), unused -> new ArrayDeque<>()).addLast(part);
     pending.computeIfAbsent(part.getId(), unused -> new TreeSet<>()).add(part.getParticipant());
-    ranges += DecisionParts.size(part);
-    markers += part.hasMarker() ? 1 : 0;
+    count(part, 1);
     if (part.hasMarker() && !part.getMarker().getCommit()) {
       aborted.add(part.getId());
     }
@@ -46,16 +80,18 @@ public final class UndeliveredDecisions {
   public void confirm(DecisionPart upTo) {
     long participant = upTo.getParticipant();
     Deque<DecisionPart> queue = queues.getOrDefault(participant, new ArrayDeque<>());
+    List<String> delivered = new ArrayList<>();
     while (!queue.isEmpty() && DecisionParts.ORDER.compare(queue.getFirst(), upTo) <= 0) {
       DecisionPart part = queue.removeFirst();
-      ranges -= DecisionParts.size(part);
-      markers -= part.hasMarker() ? 1 : 0;
+      count(part, -1);
       pending.computeIfPresent(
           part.getId(), (id, left) -> left.remove(participant) && left.isEmpty() ? null : left);
       if (!pending.containsKey(part.getId())) {
         aborted.remove(part.getId());
+        delivered.add(part.getId());
       }
     }
+    delivered.forEach(owners::remove);
     if (queue.isEmpty()) {
       queues.remove(participant);
     }

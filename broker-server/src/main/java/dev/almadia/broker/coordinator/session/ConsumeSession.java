@@ -244,6 +244,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     GroupCommand join =
         GroupCommand.newBuilder()
             .setGroup(named.getGroup())
+            .setOwner(context.call().caller().principal())
             .setJoin(
                 MemberOptions.join(named)
                     .addAllPrincipals(context.patternPrincipals())

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.transaction;
 
+import dev.almadia.broker.coordinator.CoordinatorCommands;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.TransactionTable;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Leaders;
-import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.CloseTransactions;
 import dev.almadia.internal.v1.DecideResponse;
@@ -44,16 +45,35 @@ final class DecidingCoordinators
   private final BrokerContext broker;
   private final CoordinatorMachines machines;
   private final LocalParticipants participants;
-  private final ReplicatedCommands<CoordinatorMachine, GroupResult> commands;
-  private final Map<Long, ReleaseCourier> couriers = new ConcurrentHashMap<>();
+  private final CoordinatorCommands commands;
+  private final Map<Long, ReleaseCourier> couriers;
+
+  /** The principal for whom the commands count. */
+  private final String principal;
 
   DecidingCoordinators(
       Leaders leaders, CoordinatorMachines machines, LocalParticipants participants) {
+    this(leaders, machines, participants, new ConcurrentHashMap<>(), FairShares.NOBODY);
+  }
+
+  private DecidingCoordinators(
+      Leaders leaders,
+      CoordinatorMachines machines,
+      LocalParticipants participants,
+      Map<Long, ReleaseCourier> couriers,
+      String principal) {
+    this.couriers = couriers;
+    this.principal = principal;
     this.machines = machines;
     this.leaders = leaders;
     this.broker = leaders.broker();
     this.participants = participants;
-    this.commands = CoordinatorMachines.commands(broker);
+    this.commands = new CoordinatorCommands(broker);
+  }
+
+  /** The same coordinators for the calls of one principal. */
+  DecidingCoordinators actingFor(String caller) {
+    return new DecidingCoordinators(leaders, machines, participants, couriers, caller);
   }
 
   @Override
@@ -259,7 +279,7 @@ final class DecidingCoordinators
             (machine, agreedMs) -> {
               timeMs.set(
                   machine.transactions().outcomes().leaderTimeMs(agreedMs, broker.nanoTime()));
-              return command.apply(timeMs.get()).setTimeMs(agreedMs).build().toByteArray();
+              return command.apply(timeMs.get()).setTimeMs(agreedMs).setOwner(principal).build();
             })
         .thenApply(result -> new Applied(result, timeMs.get()));
   }

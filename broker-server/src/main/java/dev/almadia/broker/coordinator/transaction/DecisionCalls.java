@@ -438,7 +438,10 @@ public final class DecisionCalls {
     }
 
     private DecideRequest next() {
-      return request.toBuilder().setWaitMs(Math.max(0, remainingMs(waitUntil))).build();
+      return request.toBuilder()
+          .setPrincipal(call.caller().principal())
+          .setWaitMs(Math.max(0, remainingMs(waitUntil)))
+          .build();
     }
 
     @Override

@@ -35,7 +35,7 @@ final class KafkaDecider {
   }
 
   CompletableFuture<KafkaTransactionResponse> decide(
-      long log, KafkaTransactionRequest request, long waitMs) {
+      long log, KafkaTransactionRequest request, String principal, long waitMs) {
     if (!request.hasInit() && !request.hasAdd() && !request.hasEnd()) {
       return coordinators
           .readTable(log, table -> table.kafka().read(request))
@@ -47,6 +47,7 @@ final class KafkaDecider {
             .setDeliveredId(Strings.nullToEmpty(delivered.getIfPresent(request.getName())))
             .build();
     return coordinators
+        .actingFor(principal)
         .append(log, command)
         .thenCompose(response -> afterMarkers(command, response, broker.deadlineAfter(waitMs)));
   }

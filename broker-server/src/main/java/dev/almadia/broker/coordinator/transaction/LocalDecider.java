@@ -36,7 +36,10 @@ final class LocalDecider {
 
   CompletableFuture<DecideResponse> decide(DecideRequest request) {
     long log = request.getLog();
-    DecidingLog logs = MetadataImage.isCoordinator(log) ? coordinators : partitions;
+    DecidingLog logs =
+        MetadataImage.isCoordinator(log)
+            ? coordinators.actingFor(request.getPrincipal())
+            : partitions;
     return switch (request.getQuestionCase()) {
       case BEGIN -> logs.begin(log, request.getBegin());
       case COMMIT ->
@@ -51,7 +54,7 @@ final class LocalDecider {
       case INQUIRY -> inquire(logs, log, request.getInquiry());
       case KAFKA ->
           kafka
-              .decide(log, request.getKafka(), request.getWaitMs())
+              .decide(log, request.getKafka(), request.getPrincipal(), request.getWaitMs())
               .thenApply(response -> DecideResponse.newBuilder().setKafka(response).build());
       case QUESTION_NOT_SET ->
           Async.refused(Errors.invalid("question", "", "must be one that this version knows"));

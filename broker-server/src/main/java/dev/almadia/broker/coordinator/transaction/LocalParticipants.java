@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.transaction;
 
+import dev.almadia.broker.coordinator.CoordinatorCommands;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -8,12 +9,10 @@ import dev.almadia.broker.partition.log.PartitionTransactions;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
-import dev.almadia.broker.routing.ReplicatedCommands;
 import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.DeliverRequest;
 import dev.almadia.internal.v1.DeliverResponse;
 import dev.almadia.internal.v1.GroupCommand;
-import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.KafkaMarker;
 import dev.almadia.internal.v1.KafkaMarkers;
 import dev.almadia.internal.v1.OpenKafkaTransaction;
@@ -36,14 +35,14 @@ final class LocalParticipants {
   private final BrokerContext broker;
   private final PartitionTransactions partitions;
   private final CoordinatorMachines machines;
-  private final ReplicatedCommands<CoordinatorMachine, GroupResult> commands;
+  private final CoordinatorCommands commands;
 
   LocalParticipants(
       BrokerContext broker, PartitionTransactions partitions, CoordinatorMachines machines) {
     this.broker = broker;
     this.partitions = partitions;
     this.machines = machines;
-    this.commands = CoordinatorMachines.commands(broker);
+    this.commands = new CoordinatorCommands(broker);
   }
 
   /**
@@ -91,7 +90,7 @@ final class LocalParticipants {
     GroupCommand command =
         GroupCommand.newBuilder().setMarkers(KafkaMarkers.newBuilder().addAllParts(parts)).build();
     return commands
-        .propose(participant, command.getSerializedSize(), nowMs -> command.toByteArray())
+        .propose(participant, command.getSerializedSize(), (machine, nowMs) -> command)
         .thenApply(result -> List.of());
   }
 

@@ -93,7 +93,9 @@ class CopiedOffsetsTest {
 
   @Test
   void onlyANewerNoteFencesARunThatBeganWithACopy() {
-    var producers = new TransactionTable(TransactionsState.getDefaultInstance(), parts -> {});
+    var producers =
+        new TransactionTable(
+            TransactionsState.getDefaultInstance(), parts -> {}, Capacity.UNLIMITED);
     noteAfterCopy(producers, 2, 50, 0);
     long epoch = startRun(producers);
 
@@ -107,7 +109,9 @@ class CopiedOffsetsTest {
 
   @Test
   void aProducerThatHasRunHereTakesOnlyANewerNoteAfterAnAdoption() {
-    var producers = new TransactionTable(TransactionsState.getDefaultInstance(), parts -> {});
+    var producers =
+        new TransactionTable(
+            TransactionsState.getDefaultInstance(), parts -> {}, Capacity.UNLIMITED);
     startRun(producers);
 
     assertThat(noteAfterCopy(producers, 3, 150, 0)).isEmpty();

@@ -12,7 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TransactionalIdsTest {
-  private final TransactionalIds ids = new TransactionalIds(id -> id.getName().equals("open"));
+  private final TransactionalIds ids =
+      new TransactionalIds(id -> id.getName().equals("open"), Capacity.UNLIMITED);
 
   private void use(String name, boolean isRegular, long nowMs) {
     assertThat(ids.makeRoom(name)).isTrue();

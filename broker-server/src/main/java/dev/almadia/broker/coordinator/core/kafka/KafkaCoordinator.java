@@ -47,6 +47,12 @@ public final class KafkaCoordinator {
 
     /** The groups' size in a checkpoint, without the records of Kafka members. */
     long bytesWithoutMembers();
+
+    /** Whether the leader's members of a group may grow by so much. */
+    boolean admitsMembers(String group, String principal, long heapBytes);
+
+    /** Tells what the leader's members of a group take. An empty principal keeps the owner. */
+    void countMembers(String group, String principal, long heapBytes);
   }
 
   private record Reply(Consumer<KafkaGroupResponse> to, KafkaGroupResponse response) {}
@@ -56,6 +62,7 @@ public final class KafkaCoordinator {
     private final KafkaGroup group;
     private int steps;
     private long bytes;
+    private long heapBytes;
     private long dueMs;
     private GroupCode closedBy = GroupCode.NONE;
 
@@ -73,6 +80,9 @@ public final class KafkaCoordinator {
 
   private long bytes;
 
+  /** Late steps of an ended leadership must not change what the next one counts. */
+  private boolean isClosed;
+
   /**
    * Resumes the stored groups. The state must include all entries of earlier leaders, and the clock
    * must be monotonic.
@@ -89,8 +99,16 @@ public final class KafkaCoordinator {
       loaded = new Loaded(new KafkaGroup(stored.generationOf(name), clockMs.getAsLong()));
       groups.put(name, loaded);
       measure(loaded);
+      count(name, loaded, "", loaded.group.heapBytes());
     }
     return loaded;
+  }
+
+  private void count(String name, Loaded loaded, String principal, long heapBytes) {
+    if (!isClosed && heapBytes != loaded.heapBytes) {
+      stored.countMembers(name, heapBytes > loaded.heapBytes ? principal : "", heapBytes);
+      loaded.heapBytes = heapBytes;
+    }
   }
 
   private void measure(Loaded loaded) {
@@ -116,6 +134,9 @@ public final class KafkaCoordinator {
     if (error == GroupCode.NONE) {
       change = decide(request, loaded.group, held);
       measure(loaded);
+      if (!request.hasHeartbeat() && !request.hasCommit()) {
+        count(request.getGroup(), loaded, request.getPrincipal(), loaded.group.heapBytes());
+      }
     } else {
       held.accept(error.response(request.getSender().getMemberId()));
     }
@@ -125,7 +146,7 @@ public final class KafkaCoordinator {
   private GroupCode admit(KafkaGroupRequest request, KafkaGroup group) {
     return switch (request.getApiCase()) {
       case JOIN -> admitJoin(request, group);
-      case SYNC -> hasRoom(request, group) ? GroupCode.NONE : GroupCode.COORDINATOR_NOT_AVAILABLE;
+      case SYNC -> checkRoom(request, group);
       // Without members, the state machine decides alone: it knows whether the group exists.
       case COMMIT ->
           group.isEmpty() ? GroupCode.NONE : group.admitCommit(request, clockMs.getAsLong());
@@ -143,9 +164,20 @@ public final class KafkaCoordinator {
         && KafkaGroup.hasValidTimeout(request.getJoin())) {
       return GroupCode.UNKNOWN_MEMBER_ID;
     }
-    return hasRoom(request, group)
-        ? stored.checkJoin(request.getGroup())
-        : GroupCode.COORDINATOR_NOT_AVAILABLE;
+    GroupCode room = checkRoom(request, group);
+    return room == GroupCode.NONE ? stored.checkJoin(request.getGroup()) : room;
+  }
+
+  private GroupCode checkRoom(KafkaGroupRequest request, KafkaGroup group) {
+    if (!hasRoom(request, group)) {
+      return request.hasPrincipal()
+          ? GroupCode.GROUP_MAX_SIZE_REACHED
+          : GroupCode.COORDINATOR_NOT_AVAILABLE;
+    }
+    return stored.admitsMembers(
+            request.getGroup(), request.getPrincipal(), group.addedHeapBytes(request))
+        ? GroupCode.NONE
+        : GroupCode.GROUP_MAX_SIZE_REACHED;
   }
 
   /**
@@ -154,7 +186,9 @@ public final class KafkaCoordinator {
    */
   private boolean hasRoom(KafkaGroupRequest request, KafkaGroup group) {
     long addedBytes = group.addedBytes(request);
+    // From the feature "owners" on, the memory for groups replaces the limit of bytes.
     return (addedBytes <= 0
+            || request.hasPrincipal()
             || stored.bytesWithoutMembers() + bytes + addedBytes
                 <= FrozenLimits.KAFKA_JOIN_BYTES_MAX)
         && (!group.isEmpty() || groups.size() <= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);
@@ -205,6 +239,7 @@ public final class KafkaCoordinator {
     Loaded loaded = groups.remove(name);
     if (loaded != null) {
       bytes -= loaded.bytes;
+      count(name, loaded, "", 0);
       close(loaded, GroupCode.REBALANCE_IN_PROGRESS);
     }
   }
@@ -253,6 +288,8 @@ public final class KafkaCoordinator {
 
   /** Sends all waiting members to the next leader. */
   public void close() {
+    groups.forEach((name, loaded) -> count(name, loaded, "", 0));
+    isClosed = true;
     groups.values().forEach(loaded -> close(loaded, GroupCode.NOT_COORDINATOR));
   }
 
@@ -332,6 +369,7 @@ public final class KafkaCoordinator {
           || (loaded.group.isEmpty() && loaded.dueMs == Long.MAX_VALUE)) {
         groups.remove(name);
         bytes -= loaded.bytes;
+        count(name, loaded, "", 0);
         if (stored.generationOf(name).getMembersCount() > 0) {
           load(name);
         }

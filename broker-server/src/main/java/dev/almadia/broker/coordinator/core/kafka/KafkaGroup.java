@@ -6,6 +6,7 @@ import static dev.almadia.internal.v1.KafkaGroupState.KAFKA_GROUP_STATE_JOINING;
 import static dev.almadia.internal.v1.KafkaGroupState.KAFKA_GROUP_STATE_STABLE;
 import static dev.almadia.internal.v1.KafkaGroupState.KAFKA_GROUP_STATE_SYNCING;
 
+import dev.almadia.broker.coordinator.core.HeapBytes;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.KafkaAssignment;
 import dev.almadia.internal.v1.KafkaGroupRecord;
@@ -462,6 +463,28 @@ public final class KafkaGroup {
   /** Its approximate size in memory. */
   public long bytes() {
     return members.bytes() + (long) offeredIds.size() * OFFERED_ID_BYTES;
+  }
+
+  long heapBytes() {
+    return members.all().stream().map(KafkaMember::record).mapToLong(HeapBytes::ofMember).sum()
+        + offeredIds.keySet().stream().mapToLong(id -> OFFERED_ID_BYTES + id.length()).sum();
+  }
+
+  /** The heap that a join or sync adds if it succeeds. */
+  long addedHeapBytes(KafkaGroupRequest request) {
+    if (request.hasJoin()) {
+      KafkaMember known = members.find(request.getSender());
+      KafkaMemberRecord joining = request.getJoin().getMember();
+      return known == null
+          ? HeapBytes.ofMember(joining)
+          : HeapBytes.ofMember(known.recordAfter(joining)) - HeapBytes.ofMember(known.record());
+    }
+    return members.all().stream()
+        .mapToLong(
+            member ->
+                HeapBytes.ofAssignment(assignmentOf(member, request.getSync()))
+                    - HeapBytes.ofAssignment(member.record().getAssignment()))
+        .sum();
   }
 
   /** The bytes that a join or sync adds to the group if it succeeds; negative if it frees some. */

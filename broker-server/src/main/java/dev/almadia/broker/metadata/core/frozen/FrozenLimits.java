@@ -90,6 +90,12 @@ public final class FrozenLimits {
   /** An id is forgotten after so long without a change: Kafka's transactional.id.expiration.ms. */
   public static final long TRANSACTIONAL_ID_IDLE_MS = 604_800_000;
 
+  /**
+   * When room is short, a new id replaces one with at most one transaction that was idle for so
+   * long.
+   */
+  public static final long CASUAL_ID_IDLE_MS = 900_000;
+
   /** Most partitions and coordinators of one Kafka transaction. */
   public static final int PARTICIPANTS_MAX = 10_000;
 

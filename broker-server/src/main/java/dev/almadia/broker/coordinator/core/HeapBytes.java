@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.core;
+
+import com.google.common.base.CharMatcher;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.internal.v1.JoinGroup;
+import dev.almadia.internal.v1.KafkaAssignment;
+import dev.almadia.internal.v1.KafkaMemberRecord;
+import dev.almadia.internal.v1.KafkaProtocol;
+import dev.almadia.internal.v1.PartitionRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Estimates the heap that a coordinator's records take: their encoded size, and a constant for
+ * their objects and map entries. Applying a command never depends on these numbers, so a release
+ * may change them.
+ */
+public final class HeapBytes {
+  /** An empty group, with its leader's timers and its measured lag. */
+  private static final int GROUP = 1_500;
+
+  private static final int OFFSET = 280;
+  private static final int TEXT = 52;
+  private static final int MEMBER = 600;
+  private static final int NESTED = 160;
+
+  /** The owner fields of a partition, and its member's report. */
+  static final int OWNER = 360;
+
+  /** An owned partition that has no offset yet. */
+  static final int UNCOMMITTED = OFFSET;
+
+  static final int HELD = OFFSET + TEXT;
+
+  /** A departed member, or the id of a reset. */
+  static final int HISTORY = NESTED;
+
+  private HeapBytes() {}
+
+  static long ofGroup(String name) {
+    return GROUP + 2 * ofText(name);
+  }
+
+  static long ofOffset(String topic, String note) {
+    return OFFSET + topic.length() + ofText(note);
+  }
+
+  static long ofOffset(@Nullable PartitionRecord record) {
+    return record == null || !GroupOffsets.isStored(record)
+        ? 0
+        : ofOffset(record.getSource().getTopic(), record.getNote());
+  }
+
+  static long ofText(String text) {
+    if (text.isEmpty()) {
+      return 0;
+    }
+    return TEXT + (CharMatcher.ascii().matchesAllOf(text) ? 1L : 2L) * text.length();
+  }
+
+  /** The objects of a member, without its encoded size. */
+  static long ofObjects(JoinGroup join) {
+    return MEMBER
+        + (long) TEXT * (join.getTopicsCount() + join.getPrincipalsCount())
+        + (join.getKafka().hasClassic() ? ofMember(join.getKafka().getClassic()) : 0);
+  }
+
+  public static long ofMember(KafkaMemberRecord member) {
+    long bytes =
+        (long) MEMBER + member.getSerializedSize() - member.getAssignment().getSerializedSize();
+    for (KafkaProtocol protocol : member.getProtocolsList()) {
+      bytes += NESTED + (long) TEXT * protocol.getTopicsCount();
+    }
+    return bytes + ofAssignment(member.getAssignment());
+  }
+
+  public static long ofAssignment(KafkaAssignment assignment) {
+    return 2L * assignment.getSerializedSize() + (long) NESTED * assignment.getTopicsCount();
+  }
+
+  static long ofId(String name) {
+    return 300 + ofText(name);
+  }
+
+  /** It includes a full note, because a commit is not refused for its note. */
+  static long ofProducer(String name) {
+    return 200 + ofText(name) + FrozenLimits.NOTE_CHARS_MAX;
+  }
+}
