@@ -41,12 +41,6 @@ public final class CoordinatorCapacities {
   /** How far one group may grow beyond its owner's share: about 200 offsets. */
   private static final long EXCESS_BYTES_OF_GROUP = 64 << 10;
 
-  /**
-   * So many markers, ranges or outcomes of a principal need no free memory, so its transactions go
-   * on.
-   */
-  private static final int ORDINARY_COUNT = 1_000;
-
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** A limit that is no bound. Each unit takes {@code bytesEach} of the memory for transactions. */

@@ -85,9 +85,10 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
 
   @Override
   public CompletableFuture<GroupResult> change(GroupCommand command, @Nullable Deadline deadline) {
-    return Async.ifAccepted(
-            LongNames.checkGroup(command.getGroup(), broker.image()), ok -> ensureTopic())
-        .thenCompose(there -> sendChange(command, deadline))
+    return Async.inCall(
+            Async.ifAccepted(
+                LongNames.checkGroup(command.getGroup(), broker.image()), ok -> ensureTopic()),
+            there -> sendChange(command, deadline))
         .thenApply(ChangeGroupResponse::getResult);
   }
 
@@ -229,7 +230,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
                     : Feature.KAFKA,
                 broker.image())
             .then(ok -> LongNames.checkGroup(request.getGroup(), broker.image())),
-        enabled -> ensureTopic().thenCompose(there -> sendKafka(request)));
+        enabled -> Async.inCall(ensureTopic(), there -> sendKafka(request)));
   }
 
   private CompletableFuture<KafkaGroupResponse> sendKafka(KafkaGroupRequest request) {
@@ -279,8 +280,8 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
     return LeaderCall.start(
         broker,
         Hop.PROXY,
-        // Tried for the same caller, whether it still waits or not.
-        Context.current().fork(),
+        // A change is tried for the same caller, whether it still waits or not.
+        effect == Forwarder.Effect.READ ? Context.ROOT : Context.current().fork(),
         RetryBudget.of(broker, deadline, BUDGET_MS),
         new Call<>(
             number,

@@ -11,7 +11,6 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.produce.KafkaConfirmations;
@@ -200,15 +199,15 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   private void expireTransactions(
       long coordinator, CoordinatorMachine machine, GroupReconciler.Now now) {
     TransactionTable table = machine.transactions();
-    boolean isShort =
-        table.outcomeCount() > FrozenLimits.OUTCOMES_KEPT
-            || (CoordinatorCommands.hasOwners(broker) && machine.isShortOfOutcomes());
+    boolean isShort = CoordinatorCommands.hasOwners(broker) && machine.isShortOfOutcomes();
     long deadlineMs = table.kafka().deadlineMs();
     long timeMs =
-        deadlineMs == Long.MAX_VALUE && !isShort
+        deadlineMs == Long.MAX_VALUE && !isShort && !table.hasOverdueOutcomes(Long.MAX_VALUE)
             ? 0
             : table.outcomes().leaderTimeMs(now.sinceEpochMs(), broker.nanoTime());
-    if (deadlineMs <= timeMs || (isShort && table.outcomes().hasDeadlineUpTo(timeMs - FORGET_MS))) {
+    if (deadlineMs <= timeMs
+        || table.hasOverdueOutcomes(timeMs - FORGET_MS)
+        || (isShort && table.outcomes().hasDeadlineUpTo(timeMs - FORGET_MS))) {
       Async.detach(
           append(
               coordinator,

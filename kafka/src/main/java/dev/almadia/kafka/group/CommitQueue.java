@@ -30,28 +30,31 @@ import org.apache.kafka.common.protocol.Errors;
  * connection. Kafka orders commits only within a connection too.
  */
 final class CommitQueue {
-  private record Commit(KafkaGroupRequest request, CompletableFuture<Errors> result) {}
+  private record Commit(
+      KafkaGroupRequest request,
+      Function<KafkaGroupRequest, CompletableFuture<KafkaGroupResponse>> coordinator,
+      CompletableFuture<Errors> result) {}
 
-  private final Function<KafkaGroupRequest, CompletableFuture<KafkaGroupResponse>> coordinator;
   private final Executor eventLoop;
   private final BooleanSupplier isDisconnected;
 
   /** Unanswered commits, oldest first. The first ones are in flight. */
   private final Deque<Commit> commits = new ArrayDeque<>();
 
-  /** The coordinator's futures must not fail. */
-  CommitQueue(
-      Function<KafkaGroupRequest, CompletableFuture<KafkaGroupResponse>> coordinator,
-      Executor eventLoop,
-      BooleanSupplier isDisconnected) {
-    this.coordinator = coordinator;
+  CommitQueue(Executor eventLoop, BooleanSupplier isDisconnected) {
+
     this.eventLoop = eventLoop;
     this.isDisconnected = isDisconnected;
   }
 
-  /** Queues a commit. The result applies to all its offsets. */
-  CompletableFuture<Errors> add(KafkaGroupRequest request) {
-    var commit = new Commit(request, new CompletableFuture<>());
+  /**
+   * Queues a commit. The result applies to all its offsets. The coordinator's futures must not
+   * fail.
+   */
+  CompletableFuture<Errors> add(
+      KafkaGroupRequest request,
+      Function<KafkaGroupRequest, CompletableFuture<KafkaGroupResponse>> coordinator) {
+    var commit = new Commit(request, coordinator, new CompletableFuture<>());
     commits.add(commit);
     if (commits.size() == 1) {
       send(1);
@@ -68,7 +71,9 @@ final class CommitQueue {
             .takeWhile(request -> haveSameSender(first, request))
             .toList();
     Async.detach(
-        coordinator
+        commits
+            .element()
+            .coordinator()
             .apply(merge(requests))
             .thenAcceptAsync(
                 response ->

@@ -10,6 +10,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
@@ -99,8 +100,11 @@ public final class GroupGate {
       RequestContext context, KafkaGroupRequest request) {
     Errors error = check(request);
     return error == Errors.NONE
-        ? calls
-            .send(request.toBuilder().setPrincipal(context.caller().principal()).build())
+        ? CallRights.within(
+                context.call().context(),
+                () ->
+                    calls.send(
+                        request.toBuilder().setPrincipal(context.caller().principal()).build()))
             .thenCompose(answer -> cluster.awaitIds(topicIdsOf(answer)).thenApply(known -> answer))
             .exceptionally(
                 thrown -> refusal(KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR)))

@@ -126,7 +126,7 @@ final class OffsetWrites {
             request.memberId(),
             request.groupInstanceId());
     return queueOf(context)
-        .add(commit.setCommit(batch.offsets).build())
+        .add(commit.setCommit(batch.offsets).build(), merged -> gate.sendAllowed(context, merged))
         .thenApply(
             error -> {
               short code = known(error, context.version() < COMMIT_REPORTS_NOT_FOUND).code();
@@ -210,11 +210,7 @@ final class OffsetWrites {
   private CommitQueue queueOf(RequestContext context) {
     return context.connectionState(
         CommitQueue.class,
-        () ->
-            new CommitQueue(
-                commit -> gate.sendAllowed(context, commit),
-                context.executor(),
-                context.call().context()::isCancelled));
+        () -> new CommitQueue(context.executor(), context.call().context()::isCancelled));
   }
 
   private KafkaOffset.Builder offsetOf(

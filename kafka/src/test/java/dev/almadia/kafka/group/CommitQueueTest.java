@@ -25,8 +25,7 @@ class CommitQueueTest {
   private final Deque<Sent> inFlight = new ArrayDeque<>();
   private final List<Errors> results = new ArrayList<>();
   private boolean isDisconnected;
-  private final CommitQueue queue =
-      new CommitQueue(this::send, Runnable::run, () -> isDisconnected);
+  private final CommitQueue queue = new CommitQueue(Runnable::run, () -> isDisconnected);
 
   @Test
   void waitingCommitsShareARequestAndTheLastOffsetWins() {
@@ -93,7 +92,7 @@ class CommitQueueTest {
 
   private void add(KafkaGroupRequest.Builder... commits) {
     for (var commit : commits) {
-      var unused = queue.add(commit.build()).thenAccept(results::add);
+      var unused = queue.add(commit.build(), this::send).thenAccept(results::add);
     }
   }
 

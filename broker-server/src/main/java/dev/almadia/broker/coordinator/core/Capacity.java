@@ -13,6 +13,12 @@ public interface Capacity {
   /** For a state machine outside a broker. */
   Capacity UNLIMITED = new Capacity() {};
 
+  /**
+   * So many markers, ranges or outcomes of a principal need no free memory, so its transactions go
+   * on.
+   */
+  int ORDINARY_COUNT = 1_000;
+
   /** What principals share. */
   enum Resource {
     GROUP_BYTES,

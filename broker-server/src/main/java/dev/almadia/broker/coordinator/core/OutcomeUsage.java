@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.Capacity.Resource;
 import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.internal.v1.GroupCommand;
@@ -61,7 +62,16 @@ final class OutcomeUsage {
     unowned = size() - owned;
   }
 
-  long size() {
+  /**
+   * Whether many outcomes take a share or the log's room, although some deadlines are before this
+   * time.
+   */
+  boolean isOverdue(long timeMs) {
+    return (owned >= Capacity.ORDINARY_COUNT && bySecond.firstKey() < timeMs / 1_000)
+        || (size() > FrozenLimits.OUTCOMES_KEPT && outcomes.hasDeadlineUpTo(timeMs));
+  }
+
+  private long size() {
     return outcomes.heapBytes() / Outcomes.OUTCOME_BYTES;
   }
 

@@ -332,8 +332,9 @@ public final class TransactionTable {
     return kafka;
   }
 
-  public long outcomeCount() {
-    return outcomeUsage.size();
+  /** Whether moving the log's time to this one would free room that commits may be waiting for. */
+  public boolean hasOverdueOutcomes(long timeMs) {
+    return outcomeUsage.isOverdue(timeMs);
   }
 
   public Outcomes outcomes() {

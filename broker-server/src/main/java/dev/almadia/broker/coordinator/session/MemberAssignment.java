@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator.session;
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.MemberPartition;
@@ -191,7 +192,9 @@ final class MemberAssignment {
                 .build()),
         results -> {
           OffsetResult result = results.get(0);
-          if (result.hasFailure()) {
+          if (result.getFailure().getReason().equals("GROUP_LIMIT")) {
+            membership.fail(Statuses.errorOf(result.getFailure()));
+          } else if (result.hasFailure()) {
             // The partition has probably moved, as the next watch will show.
             findStartAgain(partition);
           } else if (partition.is(Phase.STARTING)) {

@@ -217,6 +217,16 @@ final class Membership {
         next);
   }
 
+  /** Ends the session with an error that a retry would meet again. */
+  void fail(BrokerError error) {
+    executor.handOff(
+        () -> {
+          if (!ended) {
+            listener.over(error);
+          }
+        });
+  }
+
   /** Stops watching and sending. Responses to calls in flight are ignored. */
   void end() {
     ended = true;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.cluster;
 
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.config.KafkaConfig;
@@ -79,6 +80,7 @@ public final class SimBroker implements BrokerWatch {
   private SimDisk disk;
   private Deployment deployment;
   private int lives;
+  private Map<String, Long> bounds = Map.of();
   private int featureLevel = FeatureLevels.NEWEST;
   private long resumedNanos;
   private @Nullable Life life;
@@ -324,7 +326,7 @@ public final class SimBroker implements BrokerWatch {
             1 << 20,
             1 << 20,
             2L << 30,
-            Map.of()),
+            bounds),
         new BrokerConfig.Threads(world.options().shards(), 2, 64),
         new BrokerConfig.Limits(
             1_000,
@@ -462,6 +464,11 @@ public final class SimBroker implements BrokerWatch {
   /** When its last pause has ended; 0 if it had none. */
   public long resumedNanos() {
     return resumedNanos;
+  }
+
+  /** Gives it a bound from its next start on. */
+  public void limitMemory(Bound bound, long bytes) {
+    bounds = Map.of(bound.setting().key(), bytes);
   }
 
   /** It registers with an older feature level, so a cluster of such brokers stays there. */

@@ -10,6 +10,7 @@ import dev.almadia.simulation.workload.Resenders;
 import dev.almadia.simulation.workload.access.AccessWorkload;
 import dev.almadia.simulation.workload.admin.IdleWorkload;
 import dev.almadia.simulation.workload.admin.NewNamesWorkload;
+import dev.almadia.simulation.workload.group.FullGroupsWorkload;
 import dev.almadia.simulation.workload.produce.GrowthWorkload;
 import dev.almadia.simulation.workload.race.RaceWorkload;
 import dev.almadia.simulation.workload.recovery.LostDiskWorkload;
@@ -225,6 +226,13 @@ public final class Scenarios {
                   MIX)
               .withTrims()
               .with(new Consumers(3, 4)),
+          Scenario.of(
+                  "full-groups",
+                  "groups fill small bounds of memory that differ between brokers",
+                  MIX)
+              .withTrims()
+              .withWorkload(FullGroupsWorkload::start)
+              .withVariants(Scenarios::shortAndHealed),
           Scenario.of(
                   "coordinators",
                   "consumer groups lose touch with their coordinators, which may be deposed",

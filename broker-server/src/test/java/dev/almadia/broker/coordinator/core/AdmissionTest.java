@@ -1,0 +1,369 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.coordinator.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.coordinator.CoordinatorCapacities;
+import dev.almadia.broker.coordinator.core.kafka.GroupCode;
+import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
+import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.broker.partition.core.transaction.Handles;
+import dev.almadia.internal.v1.CloseTransactions;
+import dev.almadia.internal.v1.DropGroup;
+import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupRecord;
+import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.KafkaGroupRequest;
+import dev.almadia.internal.v1.KafkaIdentity;
+import dev.almadia.internal.v1.KafkaTransactionRequest;
+import dev.almadia.internal.v1.RemoveGroupMember;
+import dev.almadia.internal.v1.TransactionalIdRecord;
+import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryDraft;
+import dev.almadia.raft.core.EntryId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class AdmissionTest {
+  private static final String NOTE = "n".repeat(400);
+
+  private MemoryBounds memory;
+  private CoordinatorCapacities capacities;
+  private CoordinatorMachine machine;
+  private boolean hasOwners = true;
+  private long index;
+  private long nowMs = 1_000_000;
+
+  AdmissionTest() {
+    start(1 << 20, new byte[0]);
+  }
+
+  private void start(long bytes, byte[] checkpoint) {
+    memory =
+        new MemoryBounds(
+            1,
+            new BrokerConfig.Memory(
+                0,
+                0,
+                0,
+                0,
+                0,
+                1,
+                2L << 30,
+                Map.of(
+                    Bound.GROUPS.setting().key(),
+                    bytes,
+                    Bound.TRANSACTIONS.setting().key(),
+                    bytes)));
+    capacities = new CoordinatorCapacities(memory, () -> 0);
+    machine = new CoordinatorMachine(new ToyCoordinator(), capacities.open(1));
+    machine.restore(checkpoint);
+  }
+
+  @Test
+  void theLargestIsRefusedFirstAndCanMakeRoom() {
+    fill(n -> passes("ads", commit("run-" + n, 10, NOTE)));
+
+    assertThat(run("ads", commit("new", 10, NOTE)).getFailure().getMessage())
+        .contains("ads holds", "group-memory-bytes");
+    assertThat(passes("shop", commit("billing", 10, NOTE))).isTrue();
+    for (int n = 0; n < 3; n++) {
+      assertThat(passes("ads", drop("run-" + n))).isTrue();
+    }
+    assertThat(passes("ads", commit("new", 10, NOTE))).isTrue();
+  }
+
+  @Test
+  void groupsStoredAboveTheBoundRejoinCommitAndGrowALittle() {
+    hasOwners = false;
+    fill(n -> passes("", commit("run-" + n, 10, NOTE)));
+    start(256 << 10, machine.checkpoint());
+    hasOwners = true;
+
+    assertThat(passes("ads", commit("run-0", 12, NOTE))).isTrue();
+    assertThat(passes("ads", commit("run-0", 500, NOTE))).isFalse();
+    assertThat(passes("ads", join("run-1", "a"))).isTrue();
+    assertThat(passes("ads", assign("run-1", 10))).isTrue();
+    assertThat(run("ads", heartbeat("run-2", "a")).getKafka().getError()).isZero();
+    assertThat(run("ads", heartbeat("new", "a")).getKafka().getError())
+        .isEqualTo(GroupCode.GROUP_MAX_SIZE_REACHED.number());
+    KafkaCoordinator leader = new KafkaCoordinator(machine, () -> nowMs);
+    assertThat(joinClassic(leader, "ads", "run-3", 100)).isEmpty();
+    assertThat(joinClassic(leader, "ads", "new", 100))
+        .containsExactly(GroupCode.GROUP_MAX_SIZE_REACHED);
+    assertThat(passes("ads", drop("run-4"))).isTrue();
+  }
+
+  @Test
+  void growingExistingGroupsLeavesRoomForOthers() {
+    int groups = fill(n -> passes("ads", commit("run-" + n, 10, "")));
+    fill(n -> passes("ads", commit("run-" + n % groups, 11 + n / groups, "")));
+    fill(n -> passes("ads", join("run-" + n % groups, "m" + n)));
+
+    assertThat(passes("ads", commit("run-0", 10, "a short note"))).isTrue();
+    assertThat(passes("shop", commit("billing", 10, NOTE))).isTrue();
+    assertThat(passes("shop", join("billing", "a"))).isTrue();
+  }
+
+  @Test
+  void proposalsInFlightAndUnstoredMembersCountUntilTheyEnd() {
+    List<Admission> inFlight = new ArrayList<>();
+    fill(
+        n ->
+            inFlight.add(machine.admit(commit("run-" + n, 10, NOTE).build(), true))
+                && inFlight.get(n).draft(0, 0) != null);
+    inFlight.forEach(Admission::end);
+    KafkaCoordinator leader = new KafkaCoordinator(machine, () -> nowMs);
+
+    assertThat(fill(n -> joinClassic(leader, "ads", "run-" + n, 10_000).isEmpty()))
+        .isBetween(10, 50);
+    assertThat(joinClassic(leader, "shop", "billing", 100)).isEmpty();
+    leader.close();
+    assertThat(usages()).allMatch(usage -> usage.used() == 0);
+  }
+
+  @Test
+  void kafkasLimitsOfBytesNoLongerApplyToTheWholeCoordinator() {
+    start(1 << 30, new byte[0]);
+    fill(
+        n ->
+            passes("ads", commit("run-" + n, 1_000, NOTE))
+                && machine.groupBytes() < FrozenLimits.KAFKA_JOIN_BYTES_MAX);
+
+    assertThat(run("shop", heartbeat("billing", "a")).getKafka().getError()).isZero();
+    assertThat(joinClassic(new KafkaCoordinator(machine, () -> nowMs), "shop", "old", 100))
+        .isEmpty();
+  }
+
+  @Test
+  void entriesHaveNoNewFieldsBeforeTheFeature() {
+    GroupCommand plain = heartbeat("billing", "a").build();
+
+    EntryDraft draft = machine.admit(plain.toBuilder().setOwner("ads").build(), false).draft(0, 0);
+
+    assertThat(Objects.requireNonNull(draft).payload()).isEqualTo(plain.toByteArray());
+  }
+
+  @Test
+  void frozenCountsAreSharedAmongPrincipals() {
+    start(1 << 30, new byte[0]);
+
+    assertThat(fill(n -> passes("ads", commit("run-" + n, 1, "")))).isEqualTo(8_750);
+    assertThat(fill(n -> passes("ads", takeOver("run-" + n)))).isEqualTo(1_750);
+    assertThat(fill(n -> passes("ads", init("run-" + n)))).isEqualTo(17_500);
+    assertThat(fill(n -> passes("ads", add("run-" + n, 1_000)))).isEqualTo(87);
+    assertThat(List.of(commit("shop", 1, ""), takeOver("shop"), init("shop"), add("shop", 1_000)))
+        .allMatch(command -> passes("shop", command));
+    assertThat(fill(n -> passes("", takeOver("other-" + n)))).isEqualTo(249);
+  }
+
+  @Test
+  void aPrincipalReplacesOnlyItsOwnIdleIdsAndProducers() {
+    assertThat(
+            passes("shop", init("shop"))
+                && passes("shop", takeOver("shop"))
+                && passes("ads", takeOver("old")))
+        .isTrue();
+    fill(n -> passes("ads", init("run-" + n)));
+    assertThat(passes("ads", init("run-1")) && passes("ads", add("run-2", 3))).isTrue();
+
+    nowMs += FrozenLimits.PRODUCER_IDLE_MS;
+
+    assertThat(passes("ads", init("new")) && passes("ads", takeOver("new"))).isTrue();
+    assertThat(machine.transactions().kafka().ids().all().map(TransactionalIdRecord::getName))
+        .contains("shop", "new")
+        .doesNotContain("run-0");
+    assertThat(machine.transactions().producer("old").getEpoch()).isZero();
+    assertThat(machine.transactions().producer("shop").getEpoch()).isOne();
+  }
+
+  @Test
+  void outcomesCountForTheirPrincipalUntilTheirDeadlines() {
+    fill(n -> passes("ads", decide(n)));
+    assertThat(passes("ads", decide(0)) && passes("shop", decide(-1))).isTrue();
+
+    nowMs += 70_000;
+    assertThat(machine.transactions().hasOverdueOutcomes(nowMs)).isTrue();
+    for (int n = 0; n < 2; n++) {
+      assertThat(
+              passes(
+                  "",
+                  GroupCommand.newBuilder()
+                      .setClose(CloseTransactions.newBuilder().setTimeMs(nowMs))))
+          .isTrue();
+    }
+
+    assertThat(usages()).allMatch(usage -> usage.used() == 0);
+  }
+
+  @Test
+  void theRunningCountsEqualThoseOfARestoredReplica() {
+    Random random = new Random(1);
+    for (int step = 1; step <= 3_000; step++) {
+      String name = "name-" + random.nextInt(40);
+      String member = "m" + random.nextInt(2);
+      List<GroupCommand.Builder> commands =
+          List.of(
+              commit(name, random.nextInt(30), NOTE.substring(random.nextInt(401))),
+              drop(name),
+              join(name, member),
+              heartbeat(name, member),
+              assign(name, random.nextInt(30)),
+              GroupCommand.newBuilder()
+                  .setGroup(name)
+                  .setRemove(RemoveGroupMember.newBuilder().setMemberId(member)),
+              init(name),
+              takeOver(name));
+      var unused =
+          run(
+              List.of("", "ads", "shop").get(random.nextInt(3)),
+              commands.get(random.nextInt(commands.size())));
+      if (step % 100 == 0) {
+        List<FairShares.Usage> running = usages();
+        machine.restore(machine.checkpoint());
+        assertThat(usages()).isEqualTo(running);
+      }
+    }
+    capacities.close(1);
+    assertThat(usages()).allMatch(usage -> usage.used() == 0);
+  }
+
+  private List<FairShares.Usage> usages() {
+    return Stream.concat(
+            Stream.of(Bound.GROUPS, Bound.TRANSACTIONS).map(bound -> memory.of(bound).usage()),
+            memory.watched().stream().map(one -> one.usage().get()))
+        .toList();
+  }
+
+  /** The number of steps that pass before the first refusal. */
+  private static int fill(IntPredicate passes) {
+    return IntStream.range(0, 30_000).filter(passes.negate()).findFirst().orElseThrow();
+  }
+
+  private boolean passes(String principal, GroupCommand.Builder command) {
+    GroupResult result = run(principal, command);
+    return !result.hasFailure() && result.getKafkaTransaction().getError() == 0;
+  }
+
+  private GroupResult run(String principal, GroupCommand.Builder command) {
+    Admission admission =
+        machine.admit(command.setOwner(principal).setTimeMs(nowMs).build(), hasOwners);
+    EntryDraft draft = admission.draft(0, 0);
+    if (draft == null) {
+      return admission.refused();
+    }
+    machine.apply(Entry.seal(1, new EntryId(1, ++index), draft));
+    return admission.applied(index);
+  }
+
+  /** The replies so far. An admitted join waits. */
+  private static List<GroupCode> joinClassic(
+      KafkaCoordinator leader, String principal, String group, int bytes) {
+    var request = KafkaGroupRequest.newBuilder().setGroup(group).setPrincipal(principal);
+    request
+        .getJoinBuilder()
+        .setProtocolType("consumer")
+        .getMemberBuilder()
+        .setIdentity(KafkaIdentity.newBuilder().setMemberId("a"))
+        .setSessionTimeoutMs(10_000)
+        .addProtocolsBuilder()
+        .setName("range")
+        .setMetadata(ByteString.copyFrom(new byte[bytes]));
+    List<GroupCode> replies = new ArrayList<>();
+    leader
+        .handle(request.build(), reply -> replies.add(GroupCode.of(reply.getError())))
+        .end(GroupCode.NONE.response());
+    return replies;
+  }
+
+  private static GroupCommand.Builder commit(String group, int partitions, String note) {
+    GroupCommand.Builder command = GroupCommand.newBuilder().setGroup(group);
+    IntStream.range(0, partitions)
+        .forEach(
+            n ->
+                command
+                    .getCommitBuilder()
+                    .addOffsets(ToyCoordinator.offset(n, 0, 1).toBuilder().setNote(note)));
+    return command;
+  }
+
+  private static GroupCommand.Builder drop(String group) {
+    return GroupCommand.newBuilder().setGroup(group).setDrop(DropGroup.getDefaultInstance());
+  }
+
+  private static GroupCommand.Builder join(String group, String member) {
+    return GroupCommand.newBuilder()
+        .setGroup(group)
+        .setJoin(ToyCoordinator.reader(member, "orders"));
+  }
+
+  private GroupCommand.Builder assign(String group, int partitions) {
+    var assignment =
+        new ToyCoordinator.Assignment(
+            Objects.requireNonNullElse(machine.group(group), GroupRecord.getDefaultInstance()));
+    IntStream.range(0, partitions).forEach(n -> assignment.add(1));
+    return assignment.command(0).toBuilder().setGroup(group);
+  }
+
+  private static GroupCommand.Builder heartbeat(String group, String member) {
+    GroupCommand.Builder command = GroupCommand.newBuilder().setGroup(group);
+    command
+        .getKafkaBuilder()
+        .getMemberBuilder()
+        .setSender(KafkaIdentity.newBuilder().setMemberId(member))
+        .getConsumerHeartbeatBuilder()
+        .setHasTopics(true)
+        .addTopics("orders");
+    return command;
+  }
+
+  private static GroupCommand.Builder takeOver(String name) {
+    return GroupCommand.newBuilder().setTakeOver(name);
+  }
+
+  private GroupCommand.Builder init(String name) {
+    return GroupCommand.newBuilder()
+        .setKafkaTransaction(
+            KafkaTransactionRequest.newBuilder()
+                .setName(name)
+                .setProducerId(-1)
+                .setEpochMax(100)
+                .setLog(1)
+                .setTimeMs(nowMs)
+                .setInit(60_000));
+  }
+
+  private GroupCommand.Builder add(String name, int partitions) {
+    GroupCommand.Builder command = init(name);
+    LongStream.range(0, partitions)
+        .forEach(
+            command.getKafkaTransactionBuilder().setProducerId(0).getAddBuilder()::addGroupIds);
+    return command;
+  }
+
+  private GroupCommand.Builder decide(int number) {
+    GroupCommand.Builder command = GroupCommand.newBuilder();
+    command
+        .getCommitTransactionBuilder()
+        .setFingerprint(1)
+        .setTimeMs(nowMs)
+        .getHandleBuilder()
+        .setId(
+            Handles.idOf(nowMs + 60_000, 1, ByteString.copyFromUtf8("secret " + number))
+                .toString());
+    return command;
+  }
+}
