@@ -86,7 +86,8 @@ final class JobHandler {
                       request.toBuilder()
                           .setReason(JobNotes.cut(request.getReason(), JobNotes.ERROR_CHARS_MAX)))
                   .setPrincipal(call.caller().principal());
-              return calls.call(change.build(), leaders.budget(call.deadline()), Retryable::is);
+              return calls.call(
+                  change.build(), leaders.budget(call.deadline()), Retryable::is, call.context());
             })
         .thenApply(changed -> ChangeJobResponse.newBuilder().setJob(changed.getJobs(0)).build());
   }

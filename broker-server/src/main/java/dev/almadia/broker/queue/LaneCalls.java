@@ -22,6 +22,7 @@ import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.QueueLaneServiceGrpc;
 import dev.almadia.internal.v1.ReportLanesRequest;
 import dev.almadia.internal.v1.ReportLanesResponse;
+import io.grpc.Context;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -55,6 +56,15 @@ final class LaneCalls {
    */
   CompletableFuture<CallLaneResponse> call(
       CallLaneRequest request, RetryBudget budget, Predicate<BrokerError> isRetryable) {
+    return call(request, budget, isRetryable, Context.ROOT);
+  }
+
+  /** The same for a change, of which each try needs the rights of the client's call. */
+  CompletableFuture<CallLaneResponse> call(
+      CallLaneRequest request,
+      RetryBudget budget,
+      Predicate<BrokerError> isRetryable,
+      Context client) {
     long raftGroupId = request.getLane().getRaftGroupId();
     Forwarder.Effect effect = request.hasWatchMs() ? Forwarder.Effect.READ : Forwarder.Effect.WRITE;
     return leaders
@@ -62,6 +72,7 @@ final class LaneCalls {
         .forwardingFor(FORWARD_MS)
         .watching(raftGroupId)
         .retryingIf(isRetryable)
+        .withRightsOf(client)
         .start(budget, () -> leaders.route(raftGroupId, Hop.PROXY), leader -> local.call(request));
   }
 

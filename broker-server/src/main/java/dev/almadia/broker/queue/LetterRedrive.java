@@ -291,7 +291,8 @@ final class LetterRedrive {
               .setTopic(letters.get(0).getTopic())
               .setPartition(letters.get(0).getPartition());
       letters.forEach(letter -> redrive.addOffsets(letter.getOffset()));
-      return Async.decided(parts.reopener().reopen(redrive.build(), LetterStore.CALL));
+      return Async.decided(
+          parts.reopener().reopen(redrive.build(), LetterStore.CALL.in(call.context().fork())));
     }
 
     private void settle(List<DeadLetter> letters, Decision<RedriveResponse> result) {

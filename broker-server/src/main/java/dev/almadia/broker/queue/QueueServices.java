@@ -194,7 +194,8 @@ public final class QueueServices implements KafkaQueueCalls {
                         .setRedrive(request)
                         .build(),
                     leaders.budget(call.deadline()),
-                    Retryable::is))
+                    Retryable::is,
+                    call.context()))
         .thenApply(CallLaneResponse::getRedriven);
   }
 

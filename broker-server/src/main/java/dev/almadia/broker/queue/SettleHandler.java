@@ -33,7 +33,7 @@ import dev.almadia.v1.SettleResponse;
 import dev.almadia.v1.SettleResult;
 import dev.almadia.v1.Settlement;
 import dev.almadia.v1.WriteOutcome;
-import io.grpc.Deadline;
+import io.grpc.Context;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -66,7 +66,7 @@ final class SettleHandler {
         .thenCompose(
             queue -> {
               if (request.getTransaction().isEmpty()) {
-                return split(queue, request, null, call.deadline(), false);
+                return split(queue, request, null, call.context(), false);
               }
               TransactionHandle handle = Handles.decode(request.getTransaction()).value();
               return decisions
@@ -77,7 +77,7 @@ final class SettleHandler {
                               queue,
                               request,
                               TransactionId.of(handle.getId()),
-                              call.deadline(),
+                              call.context(),
                               false));
             });
   }
@@ -98,7 +98,7 @@ final class SettleHandler {
   CompletableFuture<SettleResponse> settleAllOrNone(SettleRequest request, CallContext call) {
     return lookup
         .find(request.getGroup(), request.getTopic(), List.of(), call)
-        .thenCompose(queue -> split(queue, request, null, call.deadline(), true));
+        .thenCompose(queue -> split(queue, request, null, call.context(), true));
   }
 
   /** Returns leases that reached no worker. If that fails, they expire. */
@@ -110,14 +110,14 @@ final class SettleHandler {
           .setLease(record.getLease())
           .setAction(SettleAction.SETTLE_ACTION_RETURN);
     }
-    Async.detach(split(queue, request.build(), null, null, false));
+    Async.detach(split(queue, request.build(), null, Context.ROOT, false));
   }
 
   private CompletableFuture<SettleResponse> split(
       QueueImage queue,
       SettleRequest request,
       @Nullable TransactionId transaction,
-      @Nullable Deadline deadline,
+      Context client,
       boolean isAllOrNone) {
     int scope = LeaseToken.scopeOf(queue.name(), queue.topic().name());
     SettleResult[] results = new SettleResult[request.getSettlementsCount()];
@@ -145,7 +145,7 @@ final class SettleHandler {
           positions.forEach(
               i -> part.getSettleBuilder().addSettlements(shortened(request.getSettlements(i))));
           parts.add(
-              send(part.build(), deadline)
+              send(part.build(), client)
                   .thenAccept(
                       some -> {
                         for (int i = 0; i < positions.size(); i++) {
@@ -190,8 +190,7 @@ final class SettleHandler {
   }
 
   /** If the answer of an earlier try was lost, a refusal does not prove that nothing happened. */
-  private CompletableFuture<List<SettleResult>> send(
-      CallLaneRequest part, @Nullable Deadline deadline) {
+  private CompletableFuture<List<SettleResult>> send(CallLaneRequest part, Context client) {
     AtomicBoolean isInDoubt = new AtomicBoolean();
     Predicate<BrokerError> isRetryable =
         error -> {
@@ -199,7 +198,7 @@ final class SettleHandler {
           return Retryable.isForRepeatable(error);
         };
     return calls
-        .call(part, leaders.budget(deadline), isRetryable)
+        .call(part, leaders.budget(client.getDeadline()), isRetryable, client)
         .thenApply(answer -> answer.getSettled().getResultsList())
         .exceptionally(
             thrown -> {
