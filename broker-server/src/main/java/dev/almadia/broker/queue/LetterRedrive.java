@@ -370,7 +370,7 @@ final class LetterRedrive {
     private CompletableFuture<Ok> commit() {
       hasCommitted = true;
       stored = cursor.copy();
-      return parts.store().commit(log, partition, stored);
+      return parts.store().commit(log, partition, stored, call.caller().principal());
     }
   }
 }

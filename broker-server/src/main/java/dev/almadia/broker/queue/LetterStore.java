@@ -160,9 +160,9 @@ final class LetterStore {
         });
   }
 
-  CompletableFuture<Ok> commit(Log log, int partition, RedriveCursor cursor) {
+  CompletableFuture<Ok> commit(Log log, int partition, RedriveCursor cursor, String principal) {
     GroupCommand.Builder command =
-        GroupCommand.newBuilder().setGroup(RedriveCursor.readerOf(log.group));
+        GroupCommand.newBuilder().setGroup(RedriveCursor.readerOf(log.group)).setOwner(principal);
     command
         .getCommitBuilder()
         .setMetadataRevision(broker.image().revision())

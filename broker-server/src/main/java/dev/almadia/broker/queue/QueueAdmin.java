@@ -23,6 +23,7 @@ import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Cleanup;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.ClaimQueueRequest;
 import dev.almadia.internal.v1.ClaimQueueResponse;
@@ -81,7 +82,7 @@ final class QueueAdmin {
 
   CompletableFuture<CreateQueueGroupResponse> create(
       CreateQueueGroupRequest request, CallContext call) {
-    return newQueues(request.getGroup(), request.getTopicsList(), request.getStart())
+    return newQueues(request.getGroup(), request.getTopicsList(), request.getStart(), call)
         .thenCompose(
             queues ->
                 change(
@@ -115,7 +116,7 @@ final class QueueAdmin {
 
   CompletableFuture<UpdateQueueGroupResponse> update(
       UpdateQueueGroupRequest request, CallContext call) {
-    return newQueues(request.getGroup(), request.getAddTopicsList(), request.getStart())
+    return newQueues(request.getGroup(), request.getAddTopicsList(), request.getStart(), call)
         .thenCompose(
             added ->
                 change(
@@ -223,7 +224,7 @@ final class QueueAdmin {
         .find(request.getGroup(), request.getTopic(), named, call)
         .thenCompose(
             queue ->
-                resolve(queue.topic(), named, position)
+                resolve(queue.topic(), named, position, call)
                     .thenCompose(
                         offsets -> {
                           ResetQueueResponse answer =
@@ -322,7 +323,7 @@ final class QueueAdmin {
   }
 
   private CompletableFuture<List<StoredQueue>> newQueues(
-      String group, List<String> topics, Position start) {
+      String group, List<String> topics, Position start, CallContext call) {
     return Async.ifAccepted(
         lookup.check(group).then(ok -> QueueChecks.checkTopics(group, topics.size())),
         ok ->
@@ -333,12 +334,13 @@ final class QueueAdmin {
                             name ->
                                 positions
                                     .topic(name)
-                                    .thenCompose(topic -> newQueue(topic.value(), start)))
+                                    .thenCompose(topic -> newQueue(topic.value(), start, call)))
                         .toList()));
   }
 
-  private CompletableFuture<StoredQueue> newQueue(TopicImage topic, Position start) {
-    return resolve(topic, List.of(), partition -> start)
+  private CompletableFuture<StoredQueue> newQueue(
+      TopicImage topic, Position start, CallContext call) {
+    return resolve(topic, List.of(), partition -> start, call)
         .thenApply(
             offsets -> {
               StoredQueue.Builder queue =
@@ -350,7 +352,7 @@ final class QueueAdmin {
 
   /** The start offsets by partition, in order. No partitions means all. */
   private CompletableFuture<Map<Integer, Long>> resolve(
-      TopicImage topic, List<Integer> named, IntFunction<Position> position) {
+      TopicImage topic, List<Integer> named, IntFunction<Position> position, CallContext call) {
     List<Integer> partitions = ResolveOffsetsHandler.partitions(topic, named);
     List<PositionLookup.Query> queries = new ArrayList<>();
     for (int partition : partitions) {
@@ -361,9 +363,11 @@ final class QueueAdmin {
               position.apply(partition),
               false));
     }
-    // The look-up is this broker's own call, also if the change was forwarded to it.
+    // The look-up is this broker's own call, also if the change was forwarded to it. It ends with
+    // the caller's rights.
+    Context own = Context.ROOT.withValue(CallRights.KEY, CallRights.KEY.get(call.context()));
     return positions
-        .find(queries, Context.ROOT, LOOKUP_MS)
+        .find(queries, own, LOOKUP_MS)
         .thenApply(
             all -> {
               Map<Integer, Long> offsets = new TreeMap<>();
