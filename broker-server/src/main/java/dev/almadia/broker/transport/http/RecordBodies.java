@@ -42,7 +42,7 @@ final class RecordBodies {
   private static final int RECORDS_MAX = 50_000;
 
   /** The objects of one header, whose JSON may have only six bytes. */
-  private static final long HEADER_BYTES = 140;
+  private static final long HEADER_BYTES = 150;
 
   private static final int HEADERS_COUNTED = 100;
 
