@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.access;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.server.TextCall;
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
 import dev.almadia.kafka.RawShareClient;
@@ -38,6 +40,8 @@ import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.Desc
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -223,6 +227,61 @@ class ShareAccessTest {
 
     grant(AccessRole.ACCESS_ROLE_WRITER, "dead");
     assertThat(session().join("jobs")).isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void aWaitingFetchTakesNoJobAfterADeny() throws IOException {
+    cluster.brokers().createTopic(name, 1);
+    admin("CreateQueueGroup", "group: '$' topics: '$'");
+    grant(AccessRole.ACCESS_ROLE_READER);
+    grant(AccessRole.ACCESS_ROLE_READER, name);
+    long id = cluster.brokers().runningBroker(1).image().topic(name).topicId();
+    var session = new RawShareClient(client, name, cluster.uuidOf(id));
+    assertThat(RawShareClient.rowOf(session.fetch(1)).errorCode()).isZero();
+    client.send(session.nextFetch(1).setMaxWaitMs(30_000), 1);
+
+    denyRead("TOPIC");
+    admin("Produce", "topic: '$' batch {records {records {value: 'later'}}}");
+
+    assertThat(admin("Receive", "group: '$' topic: '$' max_wait_ms: 30000"))
+        .contains("delivery_count: 1");
+  }
+
+  @Test
+  void aWaitingJoinEndsAfterADeny() throws Exception {
+    grant(AccessRole.ACCESS_ROLE_READER);
+    var join =
+        new JoinGroupRequestData()
+            .setGroupId(name)
+            .setProtocolType("any")
+            .setSessionTimeoutMs(900_000)
+            .setRebalanceTimeoutMs(900_000);
+    join.protocols().add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("any"));
+    await().until(() -> client.<JoinGroupResponseData>call(join, 3).errorCode() == 0);
+    // A second member waits for the first one to join again.
+    client.send(join, 3);
+    await()
+        .until(
+            () -> admin("GetGroup", "group: '$'"), group -> group.matches("(.* members \\{){2}.*"));
+
+    denyRead("GROUP");
+
+    assertThat(client.isClosedByBroker()).isTrue();
+  }
+
+  private void denyRead(String type) {
+    admin(
+        "ChangeAcls",
+        "added {principal: 'User:$' resource_type: '"
+            + type
+            + "' resource_name: '$' operation: 'READ' deny: true}");
+  }
+
+  private String admin(String rpc, String request) {
+    String answer =
+        new TextCall(cluster.brokers().channel(1), rpc, request.replace("$", name)).first();
+    assertThat(answer).startsWith("OK");
+    return answer;
   }
 
   @Test

@@ -87,7 +87,59 @@ class AccessRulesTest {
   @Tag("integration")
   void onlyTheBrokersOwnWorkRunsAsSystem() throws IOException {
     Pattern use =
-        Pattern.compile("(Caller|ForwardedCallers)\\.SYSTEM\\b(?!})|(?<!= Caller\\.)Kind\\.SYSTEM");
+        Pattern.compile(
+            "(Caller|ForwardedCallers)\\.SYSTEM\\b(?!}|\\.principal\\(\\))|(?<!= Caller\\.)Kind\\.SYSTEM");
+    assertThat(classesWith(use))
+        .containsExactlyInAnyOrder(
+            "DeadLetters",
+            "LetterStore",
+            "QueueAdmin",
+            "QueueRights",
+            "QueueServices",
+            "Caller",
+            "ForwardedCallers",
+            "HealthQueries",
+            "KafkaTransactionCalls",
+            "LeaderEndOffsets",
+            "TransactionSweeper");
+  }
+
+  /** A handler refuses with AccessControl.check, or the audit log and observe mode miss it. */
+  @Test
+  @Tag("integration")
+  void onlyTheListedClassesDecideWithoutAnAudit() throws IOException {
+    assertThat(
+            classesWith(
+                Pattern.compile(
+                    "AccessRefusals\\.(?!nameOf)|\\(\\s*(ErrorReason\\.)?ERROR_REASON_ACCESS_DENIED,|[aA]ccess(\\(\\))?\\s*(\\.|::)(refusal|verify|holds)")))
+        .as("classes whose refusals reach AccessControl.enforce or auditRefusal")
+        .containsExactlyInAnyOrder(
+            "AccessControl",
+            "AccessGate",
+            "AccessRefusals",
+            "Administrators",
+            "BrokerSession",
+            "HttpSecurity",
+            "LoginRoutes",
+            "Permit",
+            "RuleCheck",
+            "TransactionAccess");
+    assertThat(classesWith(Pattern.compile("[aA]ccess(\\(\\))?\\s*(\\.|::)allows")))
+        .as("classes that filter or explain")
+        .containsExactlyInAnyOrder(
+            "AccessExplainer",
+            "Administrators",
+            "BrokerSession",
+            "MirrorVerifier",
+            "QueueRights",
+            "RegistryCalls",
+            "SessionContext",
+            "SubjectRights",
+            "Subscription",
+            "Visibility");
+  }
+
+  private static List<String> classesWith(Pattern use) throws IOException {
     List<String> users = new ArrayList<>();
     for (Path module : List.of(Path.of("src/main/java"), Path.of("../kafka/src/main/java"))) {
       try (Stream<Path> files = Files.exists(module) ? Files.walk(module) : Stream.of()) {
@@ -98,18 +150,7 @@ class AccessRulesTest {
         }
       }
     }
-    assertThat(users)
-        .containsExactlyInAnyOrder(
-            "DeadLetters",
-            "LetterStore",
-            "QueueAdmin",
-            "QueueServices",
-            "Caller",
-            "ForwardedCallers",
-            "HealthQueries",
-            "KafkaTransactionCalls",
-            "LeaderEndOffsets",
-            "TransactionSweeper");
+    return users;
   }
 
   @Test
