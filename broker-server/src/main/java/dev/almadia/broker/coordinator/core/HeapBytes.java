@@ -21,11 +21,11 @@ public final class HeapBytes {
 
   private static final int OFFSET = 280;
   private static final int TEXT = 52;
-  private static final int MEMBER = 600;
+  private static final int MEMBER = 500;
   private static final int NESTED = 160;
 
   /** The owner fields of a partition, and its member's report. */
-  static final int OWNER = 360;
+  static final int OWNER = 280;
 
   /** An owned partition that has no offset yet. */
   static final int UNCOMMITTED = OFFSET;

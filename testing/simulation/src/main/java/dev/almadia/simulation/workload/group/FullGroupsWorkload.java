@@ -2,6 +2,8 @@
 package dev.almadia.simulation.workload.group;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.coordinator.core.CoordinatorMachine;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.workload.CallError;
 import dev.almadia.simulation.workload.Caller;
@@ -134,6 +136,24 @@ public final class FullGroupsWorkload implements Workload {
 
   @Override
   public boolean settle(List<Integer> healthy) {
-    return true;
+    boolean agree = cluster.runUntil(WAIT_MILLIS_MAX, () -> groupCounts(healthy).size() <= 1);
+    if (!agree) {
+      broken(
+          "replicas with different bounds hold the same groups", "counts " + groupCounts(healthy));
+    }
+    return agree;
+  }
+
+  private List<Integer> groupCounts(List<Integer> brokers) {
+    return brokers.stream()
+        .map(id -> cluster.broker(id).running())
+        .filter(Objects::nonNull)
+        .map(
+            broker ->
+                broker.coordinatorMachines().machineOf(MetadataImage.FIRST_COORDINATOR_RAFT_GROUP))
+        .filter(Objects::nonNull)
+        .map(CoordinatorMachine::groupCount)
+        .distinct()
+        .toList();
   }
 }
