@@ -43,6 +43,7 @@
   testing/acceptance/run.py console [--screenshots]         every screen and action of the web console, in Chromium
   testing/acceptance/run.py console-login                   the console's login by token, certificate and OpenID Connect
   testing/acceptance/run.py quotas                          rates hold, and other principals stay fast
+  testing/acceptance/run.py teams [--only a,b]              one team fills each memory bound, and no request of another fails
   testing/acceptance/run.py console-load                    response times and memory of the console under six loads
   testing/acceptance/run.py console-schemas                 the console's subjects and decoded records, with their odd cases
   testing/acceptance/run.py console-mirrors                 the console's table of a mirror, and its read-only topics
@@ -93,6 +94,7 @@ from schemas import schemas
 from secure_start import secure_start
 from secure_upgrade import secure_upgrade
 from serializers.matrix import serializers
+from teams import teams
 from tiering import object_stores, tiering, tiering_faults, tiering_speed, tiering_sweep
 from upgrade import upgrade
 from wire_encodings import encodings
@@ -360,7 +362,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "failover": failover, "throughput": throughput, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login,
-             "console-schemas": console_schemas, "console-mirrors": console_mirrors, "quotas": quotas,
+             "console-schemas": console_schemas, "console-mirrors": console_mirrors, "quotas": quotas, "teams": teams,
              "idempotent": idempotent, "retention": retention, "queues": queues,
              "tiering": tiering, "object-stores": object_stores, "tiering-faults": tiering_faults, "tiering-sweep": tiering_sweep,
              "tiering-speed": tiering_speed,
@@ -382,7 +384,9 @@ def main():
     parser.add_argument("--rate", type=int, default=2_000)
     parser.add_argument("--warm", type=int, default=15, help="seconds of load before the first change")
     parser.add_argument("--quick", action="store_true", help="alerts without faults; the parts of kafka that CI runs")
-    parser.add_argument("--only", help="parts of kafka or recipes of a runbook, separated by commas")
+    parser.add_argument("--only", help="parts of kafka, rows of teams or recipes of a runbook, separated by commas")
+    parser.add_argument("--bounds", help="size of every memory bound in teams, such as 32MiB; default: the broker's")
+    parser.add_argument("--heap", help="of the brokers in teams, such as 820m; default: the launcher's")
     parser.add_argument("--release", choices=RELEASES, help="that upgrade and secure-upgrade start from; default: each in turn")
     parser.add_argument("--gib", type=float, default=1)
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
