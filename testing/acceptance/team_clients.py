@@ -128,7 +128,8 @@ class Grpc:
         kind, flags, stream = struct.unpack_from(">BBI", self.unparsed, 3)
         payload, self.unparsed = self.unparsed[9:end], self.unparsed[end:]
         if kind == SETTINGS and not flags:
-            self.initial_window = dict(struct.iter_unpack(">HI", payload)).get(INITIAL_WINDOW_SIZE, self.initial_window)
+            settings = {key: value for key, value in struct.iter_unpack(">HI", payload)}
+            self.initial_window = settings.get(INITIAL_WINDOW_SIZE, self.initial_window)
             self.send(SETTINGS, ACK, 0, b"")
         elif kind == PING and not flags:
             self.send(PING, ACK, 0, payload)

@@ -192,7 +192,7 @@ ROWS = (
     Row("streams", CALLS, stick=lambda on: on.grpc(10, SUBSCRIBE, field(1, "heavy.wide") + field(3, field(3, b"")))),
     Row("grpc-requests", REQUESTS, stick=lambda on: on.grpc(4, PRODUCE, MEGABYTE, finishes=False)),
     Row("kafka-requests", REQUESTS, stick=lambda on: on.kafka(kafka_produce("heavy.large", 2 * MEGABYTE)[:-1]),
-        back_pressure="the broker stops reading the team's requests"),
+        back_pressure="the broker stops reading the team's requests at half of the bound", warns=False),
     Row("http-requests", REQUESTS, stick=lambda on: on.http(PRODUCE, 2 * MEGABYTE, finishes=False)),
     Row("grpc-responses", RESPONSES, stick=lambda on: on.grpc(4, FETCH, fetch_request("heavy.large", 1 << 20))),
     Row("kafka-responses", RESPONSES, stick=lambda on: on.kafka(kafka_fetch("heavy.large", 3 << 20)),

@@ -117,8 +117,8 @@ class Run:
 
     def team(self, name: str, partitions: int) -> Team:
         team = Team(self.cluster, name, self.admin.call("AccessService/CreateApiKey", name=name)["token"], partitions)
-        patterns = {f"{kind}Patterns": [f"{name}.*"] for kind in ("topic", "group", "producer", "subject")}
-        self.admin.call("AccessService/GrantRole", binding={"principal": f"key:{name}", "role": "ACCESS_ROLE_OWNER", **patterns})
+        patterns: dict[str, object] = {f"{kind}Patterns": [f"{name}.*"] for kind in ("topic", "group", "producer", "subject")}
+        self.admin.call("AccessService/GrantRole", binding=dict(patterns, principal=f"key:{name}", role="ACCESS_ROLE_OWNER"))
         for topic, count in {"small": 1, "large": 1, "idle": 1, "wide": partitions, "jobs": partitions, "bulk": partitions}.items():
             config = {"dedupWindowMs": 3_600_000} if topic == "wide" else {}
             self.admin.call("TopicService/CreateTopic", assignments=[{"brokerIds": self.cluster.ids}] * count,
