@@ -181,6 +181,8 @@ class Row:
     back_pressure: str = ""
     # Whether health names the team. It does not where the broker makes room before anybody is refused.
     warns: bool = True
+    # A count of the port that refuses before the bound does, as refusals and health name it.
+    count: str = ""
     threads: int = 1
 
 
@@ -189,6 +191,7 @@ PEERS, CACHES = "peer-memory-bytes", "cache-memory-bytes"
 # Stored state stays. So a row comes before the one that fills what it needs: caches before schemas, and jobs before topics.
 ROWS = (
     Row("calls", CALLS, stick=lambda on: on.grpc(200, FETCH, fetch_request("heavy.idle", 0))),
+    Row("http-calls", CALLS, stick=lambda on: on.http(FETCH, fetch_request("heavy.idle", 0)), count="HTTP calls"),
     Row("streams", CALLS, stick=lambda on: on.grpc(10, SUBSCRIBE, field(1, "heavy.wide") + field(3, field(3, b"")))),
     Row("grpc-requests", REQUESTS, stick=lambda on: on.grpc(4, PRODUCE, MEGABYTE, finishes=False)),
     Row("kafka-requests", REQUESTS, stick=lambda on: on.kafka(kafka_produce("heavy.large", 2 * MEGABYTE)[:-1]),

@@ -22,7 +22,8 @@ from kafka_bounds import ask
 from kafka_cluster import KafkaCluster
 from languages import tool
 from team_clients import Grpc, Refusal, Team, kafka_fetch, kafka_produce
-from team_loads import CACHES, FETCH, MEGABYTE, PEERS, PRODUCE, ROWS, Row, Stuck, encoded, fetch_request, group, produce_request, write
+from team_loads import (CACHES, CALLS, FETCH, MEGABYTE, PEERS, PRODUCE, REQUESTS, ROWS, Row, Stuck, encoded, fetch_request, group,
+                        produce_request, write)
 
 FILL_SECONDS_MAX = 240
 # A principal that holds nothing may pass a bound by one request.
@@ -114,6 +115,8 @@ class Run:
         self.bystander = Bystander(self.light)
         self.numbers: dict[object, Iterator[int]] = collections.defaultdict(itertools.count)
         self.peaks: dict[str, int] = collections.Counter()
+        # The limits that a refusal may name now.
+        self.driven: set[str] = set()
 
     def team(self, name: str, partitions: int) -> Team:
         team = Team(self.cluster, name, self.admin.call("AccessService/CreateApiKey", name=name)["token"], partitions)
@@ -172,7 +175,7 @@ class Run:
             try:
                 step()
             except Refusal as refusal:
-                demand(row.bound in str(refusal), f"the refusal of {row.name} does not name {row.bound}: {refusal}")
+                demand(any(limit in str(refusal) for limit in self.driven), f"the refusal of {row.name} names another limit: {refusal}")
                 return str(refusal)
         return row.back_pressure
 
@@ -195,12 +198,12 @@ class Run:
             yield
 
     def check(self, rows: Sequence[Row]) -> None:
-        for bound in dict.fromkeys(row.bound for row in rows):
-            self.sample()
+        for limit in {row.count or row.bound for row in rows if row.warns}:
+            wait_until(lambda: self.is_named(limit), f"health names key:heavy for {limit}", 30)
+        self.sample()
+        for bound in sorted(self.driven & self.limits.keys()):
             print(f"    {bound}: {self.peaks[bound] / 2**20:.1f} of {self.limits[bound] >> 20} MiB")
             demand(0 < self.peaks[bound] <= self.limits[bound] + EXCESS_BYTES_MAX, f"{bound} is unused or exceeded")
-            if any(row.warns and row.bound == bound for row in rows):
-                wait_until(lambda: self.is_named(bound), f"health names key:heavy for {bound}", 30)
         for row in rows:
             for maker in row.makers:
                 self.make(self.light, maker)
@@ -212,6 +215,7 @@ class Run:
         print(f"  {name}", flush=True)
         began, before, problems = time.monotonic(), len(self.bystander.seconds), []
         self.peaks.clear()
+        self.driven = {row.count or row.bound for row in rows}
         try:
             with contextlib.ExitStack() as stack:
                 for row in rows:
@@ -258,7 +262,8 @@ def teams(outer: Cluster, args: argparse.Namespace) -> str:
     demand(set(names) <= set(known), f"--only takes {', '.join(known)}")
     rows = [row for row in ROWS if row.name in names] or ROWS
     plan: dict[str, Sequence[Row]] = {row.name: [row] for row in rows}
-    plan["together"] = sorted(rows, key=lambda row: (bool(row.stick), row.bound == PEERS))
+    # What ends by itself comes last. A team without a free call can fill nothing else.
+    plan["together"] = sorted(rows, key=lambda row: (bool(row.stick), row.bound == CALLS, row.bound in (PEERS, REQUESTS)))
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with contextlib.ExitStack() as stack:
         cluster = KafkaCluster(outer.directory)
