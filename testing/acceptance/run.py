@@ -385,7 +385,7 @@ def main():
     parser.add_argument("--warm", type=int, default=15, help="seconds of load before the first change")
     parser.add_argument("--quick", action="store_true", help="alerts without faults; the parts of kafka that CI runs")
     parser.add_argument("--only", help="parts of kafka, rows of teams or recipes of a runbook, separated by commas")
-    parser.add_argument("--bounds", help="size of every memory bound in teams, such as 32MiB; default: the broker's")
+    parser.add_argument("--bounds", help="size of every memory bound in teams, such as 80MiB; default: the broker's")
     parser.add_argument("--heap", help="of the brokers in teams, such as 820m; default: the launcher's")
     parser.add_argument("--release", choices=RELEASES, help="that upgrade and secure-upgrade start from; default: each in turn")
     parser.add_argument("--gib", type=float, default=1)

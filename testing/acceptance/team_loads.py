@@ -126,20 +126,20 @@ class Stuck:
         for _ in range(calls):
             client.start(method, message, finishes)
 
-    def send(self, link: socket.socket, data: bytes) -> None:
+    def send(self, link: socket.socket, data: bytes, seconds: float) -> None:
         self.links.append(link)
-        link.settimeout(1)
+        link.settimeout(seconds)
         # A broker may stop reading, or close the connection behind its refusal.
         with contextlib.suppress(OSError):
             link.sendall(data)
         link.setblocking(False)
 
     def kafka(self, data: bytes) -> None:
-        self.send(self.team.kafka(), data)
+        self.send(self.team.kafka(), data, 0.1)
 
     def http(self, method: str, message: bytes, finishes: bool = True) -> None:
         link = self.team.connect(self.team.cluster.http[1], self.team.tls)
-        self.send(link, self.team.http_request(method, message)[:None if finishes else -1])
+        self.send(link, self.team.http_request(method, message)[:None if finishes else -1], 1)
 
         def poll() -> None:
             with contextlib.suppress(ssl.SSLWantReadError):

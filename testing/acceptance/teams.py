@@ -153,6 +153,9 @@ class Run:
         notes = map(str, self.admin.call("ClusterService/GetClusterHealth").get("notes", ()))
         return any("MEMORY_NEARLY_FULL" in each and "key:heavy" in each and bound in each for each in notes)
 
+    def is_free(self, row: Row) -> bool:
+        return not self.is_named(row.count) if row.count else self.memory("used")[row.bound] < self.limits[row.bound] / 10
+
     def live_heap(self) -> str:
         """The full collection stops the broker, so the light team pauses for it."""
         with self.bystander.lock:
@@ -222,8 +225,8 @@ class Run:
                     stack.enter_context(self.full(row))
                 self.check(rows)
                 print(f"    {self.live_heap()}; light: {p99(self.bystander.seconds[before:])}; {time.monotonic() - began:.0f} s")
-            for bound in {row.bound for row in rows if row.stick}:
-                wait_until(lambda: self.memory("used")[bound] < self.limits[bound] / 10, f"{bound} is free again", 45)
+            for row in rows:
+                wait_until(lambda: not row.stick or self.is_free(row), f"what {row.name} held is free again", 60)
             number = -1 - next(self.numbers["deleted"])
             group(self.heavy, number)
             self.heavy.call("GroupService/DeleteGroup", group=f"heavy.group-{number}")
