@@ -97,7 +97,7 @@ def register(team: Team, subject: str, **content: object) -> None:
 
 
 def schema(team: Team, number: int) -> None:
-    register(team, f"long-{number}", description="d" * 250_000)
+    register(team, f"long-{number}", description="d" * 1_000_000)
 
 
 def parsed_schema(team: Team, number: int) -> None:
