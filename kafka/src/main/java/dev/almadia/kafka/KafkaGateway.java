@@ -34,7 +34,10 @@ public final class KafkaGateway implements KafkaModule {
     var host = new BrokerHost(parts);
     var port =
         new KafkaPort(
-            listen, "almadia-" + config.brokerId() + "-kafka", host, PortLimits.of(config));
+            listen,
+            "almadia-" + config.brokerId() + "-kafka",
+            host,
+            PortLimits.of(config, parts.running().memory()));
     try {
       var cluster =
           new ClusterView(

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka;
 
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.access.Action;
@@ -24,9 +27,11 @@ import io.grpc.MethodDescriptor;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -37,11 +42,16 @@ import org.apache.kafka.common.protocol.Errors;
 public final class TestPort implements PortHost {
   public final Queue<Refusal.Reason> refusals = new ConcurrentLinkedQueue<>();
 
+  public final AtomicInteger charges = new AtomicInteger();
+
   /** Set to refuse every resource. */
   public volatile boolean isRevoked;
 
   /** What the quotas say about every request. */
   public volatile Charge charge = Charge.FREE;
+
+  /** The caller of the connections that open from now on. */
+  public volatile Caller nextCaller = Caller.ANONYMOUS;
 
   public static KafkaPort start(List<Api> apis) throws IOException {
     return new TestPort().start(apis, limits(64 << 20));
@@ -49,7 +59,20 @@ public final class TestPort implements PortHost {
 
   /** The limits of a broker, with so much memory. */
   public static PortLimits limits(long memoryBytes) {
-    return new PortLimits(10_000, 0, memoryBytes + (64 << 20), 1000, 600);
+    return limits(10_000, 0, memoryBytes + (64 << 20), 1000, 600);
+  }
+
+  /** Limits under which one principal stops reading at so many bytes. */
+  public static PortLimits limits(
+      int connections, int perAddress, long bytes, long tickMs, int idleTicks) {
+    var bounds =
+        Map.of(
+            Bound.REQUESTS.setting().key(),
+            2 * bytes,
+            Bound.RESPONSES.setting().key(),
+            bytes + bytes / 2);
+    var memory = new MemoryBounds(1, new BrokerConfig.Memory(0, 0, 0, 0, 0, 0, 0, bounds));
+    return new PortLimits(connections, perAddress, memory, 100 << 20, tickMs, idleTicks);
   }
 
   public KafkaPort start(List<Api> apis, PortLimits limits) throws IOException {
@@ -87,6 +110,7 @@ public final class TestPort implements PortHost {
   }
 
   private final class OpenSession implements Session {
+    private final Caller caller = nextCaller;
     private final Context.CancellableContext context = Context.ROOT.withCancellation();
 
     @Override
@@ -96,7 +120,7 @@ public final class TestPort implements PortHost {
 
     @Override
     public Caller caller() {
-      return Caller.ANONYMOUS;
+      return caller;
     }
 
     @Override
@@ -160,7 +184,9 @@ public final class TestPort implements PortHost {
 
     @Override
     public Charge beginCharge(ApiKeys api) {
-      return charge;
+      Charge begun = charge;
+      charges.incrementAndGet();
+      return begun;
     }
 
     @Override

@@ -4,16 +4,48 @@ package dev.almadia.broker.routing;
 import com.google.common.util.concurrent.MoreExecutors;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.security.quota.Quotas;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
 /** The bounded pool for work that blocks or takes long. Any thread. */
-public record ReadPool(int brokerId, Executor executor) {
+public record ReadPool(int brokerId, Executor executor, FairShares places) {
   private static final String TASK = "a task of the read pool";
+
+  /** A pool whose queue is not divided among principals. */
+  public ReadPool(int brokerId, Executor executor) {
+    this(brokerId, executor, new FairShares(Integer.MAX_VALUE));
+  }
+
+  /** The pool for a client's work. It is full when that principal has its share of the queue. */
+  public ReadPool of(Caller caller) {
+    return Quotas.appliesTo(caller)
+        ? new ReadPool(brokerId, task -> execute(caller.principal(), task), places)
+        : this;
+  }
+
+  private void execute(String principal, Runnable task) {
+    FairShares.Holding place = places.open(principal);
+    if (!place.tryGrow(1)) {
+      throw new RejectedExecutionException("the principal has its share of the read queue");
+    }
+    try {
+      executor.execute(
+          () -> {
+            place.close();
+            task.run();
+          });
+    } catch (RejectedExecutionException e) {
+      place.close();
+      throw e;
+    }
+  }
 
   /** Starts a task, unless the pool is full. */
   public boolean maybeRun(Runnable task) {

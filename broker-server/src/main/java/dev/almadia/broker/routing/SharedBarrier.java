@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.transport.grpc.CallContext;
+import io.grpc.Context;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -16,12 +20,16 @@ import java.util.function.Supplier;
  * @param <T> the outcome of a round
  */
 public final class SharedBarrier<T> {
+  /** Names the principal of a request that is no gRPC call, for its share of the places. */
+  public static final Context.Key<String> PRINCIPAL = Context.key("almadia-barrier-principal");
+
   private final Supplier<CompletableFuture<T>> rounds;
   private final int waitersMax;
   private final T full;
   private final T failed;
 
   // All under this object's lock.
+  private FairShares nextPlaces;
   private Set<CompletableFuture<T>> running = Set.of();
   private Set<CompletableFuture<T>> next = new LinkedHashSet<>();
 
@@ -30,13 +38,14 @@ public final class SharedBarrier<T> {
    *
    * @param rounds starts a round, which ends in a bounded time, on a thread where the callers may
    *     go on
-   * @param waitersMax callers of one round
+   * @param waitersMax callers of one round; each principal gets a share of them
    * @param full the outcome for a caller beyond them
    * @param failed the outcome of a round that throws or fails
    */
   public SharedBarrier(Supplier<CompletableFuture<T>> rounds, int waitersMax, T full, T failed) {
     this.rounds = rounds;
     this.waitersMax = waitersMax;
+    this.nextPlaces = new FairShares(waitersMax);
     this.full = full;
     this.failed = failed;
   }
@@ -47,20 +56,25 @@ public final class SharedBarrier<T> {
    */
   public CompletableFuture<T> await() {
     CompletableFuture<T> waiter = new CompletableFuture<>();
+    String principal =
+        Objects.requireNonNullElse(PRINCIPAL.get(), CallContext.current().caller().principal());
     synchronized (this) {
-      if (next.size() == waitersMax) {
+      if (next.size() == waitersMax || (!principal.isEmpty() && !nextPlaces.admits(principal, 1))) {
         return CompletableFuture.completedFuture(full);
       }
       next.add(waiter);
+      nextPlaces.add(principal, 1);
     }
-    Async.whenDone(waiter, (outcome, thrown) -> leave(waiter));
+    Async.whenDone(waiter, (outcome, thrown) -> leave(waiter, principal));
     startIfIdle();
     return waiter;
   }
 
   @SuppressWarnings("CollectionUndefinedEquality") // A CompletableFuture equals only itself.
-  private synchronized void leave(CompletableFuture<T> waiter) {
-    next.remove(waiter);
+  private synchronized void leave(CompletableFuture<T> waiter, String principal) {
+    if (next.remove(waiter)) {
+      nextPlaces.release(principal, 1);
+    }
   }
 
   private void startIfIdle() {
@@ -69,6 +83,7 @@ public final class SharedBarrier<T> {
         return;
       }
       running = next;
+      nextPlaces = new FairShares(waitersMax);
       next = new LinkedHashSet<>();
     }
     // A round that throws must end too, or no other would ever start.

@@ -321,9 +321,11 @@ public final class Broker {
     publicServer =
         servers.startPublic(
             network.listen(),
-            network.servesReflection() ? services.withReflection() : services.forClients(),
-            health,
-            grpcSecurity.publicPort(config.limits(), files.publicPort()),
+            new GrpcServers.PublicServices(
+                network.servesReflection() ? services.withReflection() : services.forClients(),
+                health,
+                services.memoryGate()),
+            grpcSecurity.publicPort(config, files.publicPort(), running.memory()),
             clientLoops);
     Endpoint httpListen = network.httpListen();
     if (httpListen != null) {

@@ -36,6 +36,7 @@ import dev.almadia.broker.partition.segment.SegmentWork;
 import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.broker.queue.QueueServices;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.schema.SchemaLog;
 import dev.almadia.broker.schema.SchemaMirror;
 import dev.almadia.broker.schema.SchemaServices;
@@ -43,6 +44,7 @@ import dev.almadia.broker.security.tls.PeerIdentity;
 import dev.almadia.broker.server.gate.AccessGate;
 import dev.almadia.broker.server.gate.FirstUse;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.MemoryGate;
 import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.broker.transport.grpc.ReflectionService;
 import io.grpc.BindableService;
@@ -67,6 +69,8 @@ public final class BrokerServices implements AutoCloseable {
   private final RetentionLoop retention;
   private final SegmentJobs segments;
   private final AccessGate gate;
+  private final MemoryGate memoryGate;
+  private final Loop unreadCheck;
   private final List<ServerServiceDefinition> forClients;
   private final List<ServerServiceDefinition> forBrokers;
 
@@ -141,7 +145,16 @@ public final class BrokerServices implements AutoCloseable {
     open.add(mirrors.forClients());
     AccessServiceImpl access = new AccessServiceImpl(parts, running.audit());
     open.add(access.bindService());
+    memoryGate = new MemoryGate(running.memory(), running.access());
+    unreadCheck =
+        Loop.every(
+            "the check of unread responses",
+            running.timers(),
+            MemoryGate.TICK_MS,
+            memoryGate::tick);
+    unreadCheck.start();
     List<ServerServiceDefinition> internal = new ArrayList<>(open);
+    internal.replaceAll(service -> ServerInterceptors.intercept(service, memoryGate));
     internal.add(transactions.forBrokers());
     internal.add(queues.forBrokers());
     internal.add(schemaLog.forBrokers());
@@ -160,7 +173,7 @@ public final class BrokerServices implements AutoCloseable {
             running.quotas(), () -> CallContext.current().caller(), running.access()::isAdmin);
     forClients =
         open.stream()
-            .map(service -> ServerInterceptors.intercept(service, quotas))
+            .map(service -> ServerInterceptors.intercept(service, quotas, memoryGate))
             .map(gate::forClients)
             .map(withFirstUse(config, running, topics))
             .toList();
@@ -262,6 +275,10 @@ public final class BrokerServices implements AutoCloseable {
     return queues;
   }
 
+  MemoryGate memoryGate() {
+    return memoryGate;
+  }
+
   /** The services of the public port. */
   public List<ServerServiceDefinition> forClients() {
     return forClients;
@@ -270,7 +287,7 @@ public final class BrokerServices implements AutoCloseable {
   /** The services of the public port and gRPC's reflection. */
   List<ServerServiceDefinition> withReflection() {
     List<ServerServiceDefinition> all = new ArrayList<>(forClients);
-    all.add(gate.forClients(ReflectionService.create()));
+    all.add(gate.forClients(ServerInterceptors.intercept(ReflectionService.create(), memoryGate)));
     return all;
   }
 
@@ -284,6 +301,7 @@ public final class BrokerServices implements AutoCloseable {
 
   @Override
   public void close() {
+    unreadCheck.close();
     consuming.close();
     data.close();
     transactions.close();

@@ -19,6 +19,7 @@ import dev.almadia.broker.coordinator.CoordinatorCapacities;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.MetadataResult;
@@ -180,7 +181,11 @@ public final class RunningBroker implements ControlContext {
             new DiskWatch.Parts(platform, peers, node, reads, store),
             onFatal);
     diskWatch.register(meters);
-    readPool = new ReadPool(config.brokerId(), diskWatch::executeRead);
+    readPool =
+        new ReadPool(
+            config.brokerId(),
+            diskWatch::executeRead,
+            new FairShares(config.threads().readQueueMax()));
     router = new Router(config.brokerId(), metadata::image, leaders, node::view, this::isRestoring);
     disk = new DiskGuard(config.brokerId(), store, config.limits().diskReserveBytes());
     metadataCommands =

@@ -5,7 +5,9 @@ import static dev.almadia.broker.routing.VirtualBroker.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.raft.core.InvariantViolation;
 import dev.almadia.raft.store.StoreException;
@@ -13,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReadPoolTest {
@@ -115,5 +118,18 @@ class ReadPoolTest {
     broker.advance(1_000);
 
     assertThat(errorOf(result)).isEqualTo(Errors.throttled("runs", 1));
+  }
+
+  @Test
+  void onePrincipalCannotFillTheQueue() {
+    List<Runnable> queue = new ArrayList<>();
+    ReadPool shared = new ReadPool(7, queue::add, new FairShares(8));
+    ReadPool ofAnn = shared.of(new Caller(Caller.Kind.API_KEY, "ann", List.of(), "", Caller.NEVER));
+    ReadPool ofBob = shared.of(new Caller(Caller.Kind.API_KEY, "bob", List.of(), "", Caller.NEVER));
+
+    assertThat(IntStream.range(0, 20).filter(i -> ofAnn.maybeRun(() -> {}))).hasSize(7);
+    assertThat(ofBob.maybeRun(() -> {})).isTrue();
+    queue.forEach(Runnable::run);
+    assertThat(shared.places().used()).isZero();
   }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.routing.MetadataBarrier.Outcome;
+import io.grpc.Context;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -119,5 +120,16 @@ class SharedBarrierTest {
 
     assertThat(barrier.await()).isNotDone();
     assertThat(barrier.await()).isCompletedWithValue(FULL);
+  }
+
+  @Test
+  void onePrincipalLeavesPlacesForOthers() throws Exception {
+    var flood =
+        Context.ROOT
+            .withValue(SharedBarrier.PRINCIPAL, "ann")
+            .call(() -> Stream.generate(barrier::await).limit(2 * WAITERS_MAX).toList());
+
+    assertThat(flood.get(WAITERS_MAX)).isCompletedWithValue(FULL);
+    assertThat(barrier.await()).isNotDone();
   }
 }

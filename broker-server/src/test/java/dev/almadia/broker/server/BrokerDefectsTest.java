@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Throwables;
 import dev.almadia.broker.config.ConfigLoader;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.read.StreamExecutor;
@@ -85,7 +86,8 @@ class BrokerDefectsTest {
         (broker, bug) -> broker.readPool().supply(bug::run, RetryBudget.of(broker, null, 1_000))),
     TASK_OF_READ_POOL((broker, bug) -> broker.readPool().maybeRun(bug::run)),
     LANE_OF_READ_POOL((broker, bug) -> broker.readPool().newLane().maybeRun(bug::run)),
-    STREAM_EXECUTOR((broker, bug) -> new StreamExecutor(broker, error -> {}).execute(bug::run));
+    STREAM_EXECUTOR(
+        (broker, bug) -> new StreamExecutor(broker, Caller.SYSTEM, error -> {}).execute(bug::run));
 
     private final BiConsumer<RunningBroker, Bug> plant;
 

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.api;
 
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.access.Action;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.v1.Permission;
@@ -74,4 +75,7 @@ public interface RequestContext {
 
   /** Completes when the response has left the broker or was dropped. It never fails. */
   CompletionStage<?> finished();
+
+  /** Counts the response until it has left. A handler may reserve bytes in it before it reads. */
+  FairShares.Holding responseMemory();
 }

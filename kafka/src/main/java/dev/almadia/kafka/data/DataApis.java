@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.kafka.KafkaData;
@@ -19,18 +20,13 @@ import org.apache.kafka.common.message.ShareFetchRequestData;
 
 /** The data APIs and their permissions. */
 public final class DataApis {
-  /** For records in unread responses; a small heap lowers it. */
-  private static final long RESPONSE_BYTES_MAX = 64 << 20;
-
   private DataApis() {}
 
   /** The rows for the table of APIs. */
   public static List<Api> of(
       ClusterView cluster, KafkaData data, KafkaQueueCalls queues, boolean usesSendfile) {
     var memory =
-        new ResponseMemory(
-            Math.min(RESPONSE_BYTES_MAX, Runtime.getRuntime().maxMemory() / 8),
-            data.broker()::nanoTime);
+        new ResponseMemory(data.broker().memory().of(Bound.RESPONSES), data.broker()::nanoTime);
     Metric.KAFKA_FETCH_HELD_BYTES.read(data.broker().meters(), memory, ResponseMemory::heldBytes);
     ShareHandlers shares = new ShareHandlers(cluster, queues, data, memory);
     ProduceHandlers produce = new ProduceHandlers(cluster, data);

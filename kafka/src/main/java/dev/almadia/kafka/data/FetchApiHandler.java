@@ -2,6 +2,7 @@
 package dev.almadia.kafka.data;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.kafka.KafkaFetches;
@@ -39,15 +40,12 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
   private static final short REDIRECT_VERSION = 16;
   private static final int WAIT_MS_MAX = 30_000;
 
-  /** Each takes about 200 bytes. */
-  private static final int SESSION_PARTITIONS_MAX = 100_000;
-
   /** Delays a response that has lost its records for lack of memory. */
   private static final long EXHAUSTED_PAUSE_MS = 100;
 
   private final ClusterView cluster;
   private final KafkaData data;
-  private final FetchSessions sessions = new FetchSessions(SESSION_PARTITIONS_MAX);
+  private final FetchSessions sessions;
   private final ResponseMemory memory;
   private final boolean usesSendfile;
 
@@ -55,6 +53,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
       ClusterView cluster, KafkaData data, ResponseMemory memory, boolean usesSendfile) {
     this.cluster = cluster;
     this.data = data;
+    this.sessions = new FetchSessions(data.broker().memory().of(Bound.CALLS));
     this.memory = memory;
     this.usesSendfile = usesSendfile;
   }

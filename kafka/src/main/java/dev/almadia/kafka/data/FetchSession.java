@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import dev.almadia.broker.core.FairShares;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.Semaphore;
 import java.util.function.IntSupplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -26,6 +26,9 @@ final class FetchSession {
   /** Longest topic name in Kafka. A session with a longer one is not kept. */
   private static final int NAME_CHARS_MAX = 249;
 
+  /** The heap of a partition in the session, and in its waiting fetch. */
+  static final int PARTITION_BYTES = 512;
+
   /** A topic by name or id; the other one is empty. */
   record TopicKey(String name, Uuid id) {}
 
@@ -36,8 +39,8 @@ final class FetchSession {
 
   private record Told(long logStartOffset, long stableEnd, long highWatermark) {}
 
-  /** Partitions that all sessions of the broker may still hold. */
-  private final Semaphore room;
+  private final FairShares memory;
+  private final String principal;
 
   private Map<Key, Wanted> partitions = new LinkedHashMap<>();
   private Map<Key, Told> told = new HashMap<>();
@@ -46,8 +49,9 @@ final class FetchSession {
   private int nextEpoch;
   private boolean usesTopicIds;
 
-  FetchSession(Semaphore room) {
-    this.room = room;
+  FetchSession(FairShares memory, String principal) {
+    this.memory = memory;
+    this.principal = principal;
   }
 
   /** The id for the response; 0 without a session. */
@@ -104,11 +108,12 @@ final class FetchSession {
       }
     }
     Map<Key, Wanted> all = partitions;
-    int more = all.size() - heldPartitions;
-    if (!isKept || all.isEmpty() || (more > 0 && !room.tryAcquire(more))) {
+    long moreBytes = (long) (all.size() - heldPartitions) * PARTITION_BYTES;
+    // Clients work without a session, so it takes only what its principal can spare.
+    if (!isKept || all.isEmpty() || (moreBytes > 0 && 2 * moreBytes > memory.spare(principal))) {
       close();
     } else {
-      room.release(Math.max(0, -more));
+      memory.add(principal, moreBytes);
       heldPartitions = all.size();
     }
     return all;
@@ -134,7 +139,7 @@ final class FetchSession {
   }
 
   synchronized void close() {
-    room.release(heldPartitions);
+    memory.release(principal, (long) heldPartitions * PARTITION_BYTES);
     heldPartitions = 0;
     id = FetchMetadata.INVALID_SESSION_ID;
     partitions = new LinkedHashMap<>();

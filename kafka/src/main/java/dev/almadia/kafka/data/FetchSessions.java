@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.kafka.api.RequestContext;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +24,10 @@ final class FetchSessions {
   }
 
   private final Map<Integer, Opened> byId = new ConcurrentHashMap<>();
-  private final Semaphore room;
+  private final FairShares memory;
 
-  FetchSessions(int partitionsMax) {
-    room = new Semaphore(partitionsMax);
+  FetchSessions(FairShares memory) {
+    this.memory = memory;
   }
 
   /**
@@ -42,7 +42,7 @@ final class FetchSessions {
       }
       evict(named);
     }
-    return new FetchSession(room);
+    return new FetchSession(memory, context.caller().principal());
   }
 
   /** Gives a new session the first free id from this positive one on. */

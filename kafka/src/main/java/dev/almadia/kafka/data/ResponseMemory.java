@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.partition.kafka.FetchMemory;
 import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.routing.Async;
@@ -13,26 +14,27 @@ import java.util.function.LongSupplier;
  * Shares the memory for fetched records between connections. A fetch reserves its part before it
  * reads, and holds it until the response has left. Any thread.
  *
- * <p>A response gets a quarter of what is free, and never less than a floor. A connection that
- * reads slowly gets only what it takes in a second, so it cannot keep much memory from the others.
+ * <p>A response gets an eighth of what its principal can spare, and never less than a floor. A
+ * connection that reads slowly gets only what it takes in a second, so it cannot keep much memory
+ * from the others.
  */
 final class ResponseMemory {
-  private static final int SHARE = 4;
+  private static final int SHARE = 8;
 
   /** The default of most clients for one partition. */
   static final int FLOOR_BYTES = 1 << 20;
 
-  /** Floors come from a second budget. They shrink to this part of what is left of it. */
+  /** Floors shrink to this part of the principal's room. */
   private static final int FLOOR_SHARE = 16;
 
   private static final long RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final long bytesMax;
+  private final FairShares shares;
   private final LongSupplier nanoTime;
   private long heldBytes;
 
-  ResponseMemory(long bytesMax, LongSupplier nanoTime) {
-    this.bytesMax = bytesMax;
+  ResponseMemory(FairShares shares, LongSupplier nanoTime) {
+    this.shares = shares;
     this.nanoTime = nanoTime;
   }
 
@@ -43,17 +45,27 @@ final class ResponseMemory {
   /** The account of a request's connection. It is released when the request ends. */
   Account accountOf(RequestContext context) {
     Account account = context.connectionState(Account.class, Account::new);
+    account.begin(context.caller().principal(), context.responseMemory());
     Async.detach(context.finished().thenRun(account::release).toCompletableFuture());
     return account;
   }
 
   /** The part of one connection. It has one fetch at a time. */
   final class Account implements FetchMemory {
+    private String principal = FairShares.NOBODY;
+    private FairShares.Holding holding = shares.open(principal);
     private long ownBytes;
     private long paceBytes = Integer.MAX_VALUE;
     private long readyNanos;
     private List<Lease> leases = List.of();
     private boolean takesFiles;
+
+    void begin(String caller, FairShares.Holding ofResponse) {
+      synchronized (ResponseMemory.this) {
+        principal = caller;
+        holding = ofResponse;
+      }
+    }
 
     void setTakesFiles(boolean forNextResponse) {
       synchronized (ResponseMemory.this) {
@@ -77,7 +89,7 @@ final class ResponseMemory {
 
     @Override
     public int floorBytes() {
-      return (int) Math.max(1, Math.min(FLOOR_BYTES, (2 * bytesMax - heldBytes()) / FLOOR_SHARE));
+      return (int) Math.max(1, Math.min(FLOOR_BYTES, shares.room(principal) / FLOOR_SHARE));
     }
 
     @Override
@@ -85,7 +97,7 @@ final class ResponseMemory {
       synchronized (ResponseMemory.this) {
         hold(0);
         long allowedBytes =
-            Math.max(floorBytes(), Math.min(paceBytes, (bytesMax - heldBytes) / SHARE));
+            Math.max(floorBytes(), Math.min(paceBytes, shares.spare(principal) / SHARE));
         hold(Math.min(wantedBytes, allowedBytes));
         return (int) ownBytes;
       }
@@ -94,12 +106,11 @@ final class ResponseMemory {
     /**
      * Replaces the reservation by what was read, which is at least one batch of any size.
      *
-     * @return false if both budgets are used up, so that the records must be dropped
+     * @return false if the principal's share is used up, so that the records must be dropped
      */
     boolean tryHold(long readBytes) {
       synchronized (ResponseMemory.this) {
-        hold(0);
-        boolean fits = readBytes == 0 || heldBytes < 2 * bytesMax;
+        boolean fits = holding.trySet(readBytes);
         hold(fits ? readBytes : 0);
         readyNanos = nanoTime.getAsLong();
         return fits;
@@ -125,6 +136,7 @@ final class ResponseMemory {
     private void hold(long bytes) {
       heldBytes += bytes - ownBytes;
       ownBytes = bytes;
+      holding.set(bytes);
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.QueueImage;
@@ -27,7 +28,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
@@ -49,11 +49,6 @@ final class ShareHandlers {
   /** The client fetches again at once, so a response with only errors waits this long. */
   private static final int PAUSE_MS = 100;
 
-  /** For the partitions and leases of all sessions; a small heap lowers it. */
-  private static final long SESSION_BYTES_MAX = 100_000_000;
-
-  private static final int ENTRY_BYTES = 200;
-
   private final ClusterView cluster;
   private final KafkaQueueCalls queues;
   private final KafkaData data;
@@ -69,8 +64,7 @@ final class ShareHandlers {
     this.queues = queues;
     this.data = data;
     this.memory = memory;
-    long bytes = Math.min(SESSION_BYTES_MAX, Runtime.getRuntime().maxMemory() / 16);
-    sessions = new ShareSessions(new AtomicLong(bytes / ENTRY_BYTES), data.broker()::nanoTime);
+    sessions = new ShareSessions(data.broker().memory().of(Bound.CALLS), data.broker()::nanoTime);
   }
 
   CompletableFuture<ShareFetchResponseData> fetch(

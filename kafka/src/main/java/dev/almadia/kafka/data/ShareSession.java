@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.v1.LeasedRecord;
 import java.util.Iterator;
@@ -10,7 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ShareFetchRequestData;
@@ -29,18 +29,22 @@ final class ShareSession {
   /** All that a queue group can have. */
   private static final int PARTITIONS_MAX = 20_000;
 
-  /** A session may have so many partitions and so many leases when the broker's room is used up. */
+  /**
+   * A session may have so many partitions and so many leases when its principal's room is used up.
+   */
   private static final int FLOOR = 16;
 
   /** A late accept still counts, so a lease is remembered for this long after its end. */
   private static final long GRACE_MS = 60_000;
 
+  /** The heap of a partition or a lease. */
+  static final int ENTRY_BYTES = 200;
+
   record Place(String topic, long topicId, int partition, long offset) {}
 
   record Held(Place place, String lease, long forgetNanos) {}
 
-  /** How many more partitions and leases the broker's sessions may have. Floors overdraw it. */
-  private final AtomicLong room;
+  private final FairShares memory;
 
   private final LongSupplier nanoTime;
 
@@ -57,9 +61,9 @@ final class ShareSession {
   private int partitions;
   private int counted;
 
-  ShareSession(ShareSessions.Key key, AtomicLong room, LongSupplier nanoTime) {
+  ShareSession(ShareSessions.Key key, FairShares memory, LongSupplier nanoTime) {
     this.key = key;
-    this.room = room;
+    this.memory = memory;
     this.nanoTime = nanoTime;
   }
 
@@ -204,10 +208,16 @@ final class ShareSession {
     return nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(leaseMs + GRACE_MS);
   }
 
-  /** Updates the broker's room, and returns it. */
+  /** Updates the principal's room, and returns it. */
   private long count() {
     long before = counted;
     counted = ownEntries + partitions + leases.size();
-    return room.addAndGet(before - counted);
+    memory.add(key.principal(), (counted - before) * ENTRY_BYTES);
+    return roomOf(memory, key);
+  }
+
+  /** How many more partitions and leases a principal's sessions may have. Floors overdraw it. */
+  static long roomOf(FairShares memory, ShareSessions.Key key) {
+    return memory.spare(key.principal()) / 2 / ENTRY_BYTES;
   }
 }

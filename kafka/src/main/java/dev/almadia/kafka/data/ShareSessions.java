@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.kafka.data.ShareSession.Held;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -8,7 +9,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -50,22 +50,24 @@ final class ShareSessions {
   private static final int FURTHER_ENTRIES = 10;
 
   private final Map<Key, Entry> entries = new HashMap<>();
-  private final AtomicLong room;
+  private final FairShares memory;
   private final LongSupplier nanoTime;
 
-  ShareSessions(AtomicLong room, LongSupplier nanoTime) {
-    this.room = room;
+  ShareSessions(FairShares memory, LongSupplier nanoTime) {
+    this.memory = memory;
     this.nanoTime = nanoTime;
   }
 
   /** Opens a session, or begins its epochs anew. Null if there is no room. */
   synchronized @Nullable Admitted open(Key key, Opener opener) {
     boolean isFurther = opener.keys.size() > (opener.keys.contains(key) ? 1 : 0);
-    if (isFurther && !opener.keys.contains(key) && room.get() < FURTHER_ENTRIES) {
+    if (isFurther
+        && !opener.keys.contains(key)
+        && ShareSession.roomOf(memory, key) < FURTHER_ENTRIES) {
       return null;
     }
     Entry old = entries.get(key);
-    ShareSession session = old == null ? new ShareSession(key, room, nanoTime) : old.session;
+    ShareSession session = old == null ? new ShareSession(key, memory, nanoTime) : old.session;
     if (old != null) {
       old.opener.keys.remove(key);
     }

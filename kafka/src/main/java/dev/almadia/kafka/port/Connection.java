@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.routing.SharedBarrier;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.kafka.api.Api;
+import io.grpc.Context;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -53,10 +57,6 @@ import org.slf4j.LoggerFactory;
 final class Connection extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
-  /** A request must leave most of the heap to the broker. */
-  private static final int REQUEST_BYTES_MAX =
-      (int) Math.min(LargeRequests.BYTES_MAX, Runtime.getRuntime().maxMemory() * 2 / 5);
-
   /** The limit until a client of a secured cluster has authenticated. */
   private static final int HANDSHAKE_BYTES_MAX = 16 << 10;
 
@@ -82,6 +82,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private final KafkaPort port;
   private final PortMemory memory;
+  private final FairShares.Holding holding;
   private final Channel channel;
   private final Session session;
   private final Sasl sasl;
@@ -100,7 +101,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** Its place in the queue for the quotas. */
   private @Nullable Charge nextCharge;
 
+  private String principal = FairShares.NOBODY;
   private long runningBytes;
+  private long responseBytes;
 
   /** This connection's part of {@link PortMemory}. */
   private long heldBytes;
@@ -110,12 +113,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
    */
   private int largeBytes;
 
+  /** All that it holds, of requests and responses. */
+  private long allBytes;
+
   private long transferredBytes;
-  private long seenShortages;
+
   private int idleTicks;
   private int stalledTicks;
   private boolean isEstablished;
   private boolean isQueued;
+  private boolean isPolling;
   private boolean isThrottled;
 
   /** No more requests start, and the connection closes after the last response. */
@@ -128,6 +135,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     this.channel = channel;
     channel.config().setMessageSizeEstimator(() -> Connection::bytesOf);
     memory = port.memory();
+    holding = port.limits().memory().of(Bound.REQUESTS).open(principal);
     session = port.host().open(channel);
     sasl = new Sasl(session);
     clientHost = "/" + ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
@@ -154,6 +162,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
   boolean takesFiles() {
     return channel.pipeline().get(SslHandler.class) == null
         && port.connections() <= port.limits().connectionsMax() / 2;
+  }
+
+  FairShares responses() {
+    return port.limits().memory().of(Bound.RESPONSES);
   }
 
   String clientHost() {
@@ -233,8 +245,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
     startRequests();
     long before = heldBytes;
     account();
-    if (heldBytes > Math.max(before, PortMemory.FREE_BYTES) && memory.isOverdrawn()) {
-      throw new Refusal(Refusal.Reason.MEMORY, "the port's memory is exhausted");
+    if (heldBytes > Math.max(before, PortMemory.FREE_BYTES) && memory.isOverdrawn(principal)) {
+      throw new Refusal(
+          Refusal.Reason.MEMORY,
+          port.limits().memory().throttled(Bound.REQUESTS, principal).message());
     }
     if (isDraining && running.isEmpty()) {
       channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
@@ -246,25 +260,49 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private void account() {
     long now = input.heldBytes() + runningBytes + (next == null ? 0 : next.heapBytes());
-    if (now != heldBytes) {
-      memory.add(now - heldBytes);
-      heldBytes = now;
+    if (now != heldBytes && Math.max(now, heldBytes) > PortMemory.FREE_BYTES) {
+      holding.set(Math.max(0, now - PortMemory.FREE_BYTES));
+    }
+    heldBytes = now;
+    port.addHeldBytes(now + largeBytes + responseBytes - allBytes);
+    allBytes = now + largeBytes + responseBytes;
+  }
+
+  /** A certificate or a SASL exchange changes the principal. */
+  private void followPrincipal() {
+    String known = session.caller().principal();
+    if (!known.equals(principal)) {
+      leaveQueue();
+      if (largeBytes == 0) {
+        releaseLarge();
+      }
+      holding.moveTo(known);
+      principal = known;
     }
   }
 
   private boolean hasMemory() {
-    if (heldBytes <= PortMemory.FREE_BYTES || !memory.isFull()) {
+    if (heldBytes <= PortMemory.FREE_BYTES || !memory.isFull(principal)) {
       leaveQueue();
       return true;
     }
     isQueued = true;
-    return memory.enqueue(resume) && running.isEmpty();
+    boolean isFirst = memory.enqueue(principal, resume);
+    if (isFirst && !isPolling) {
+      isPolling = true;
+      schedule(() -> isPolling = false, THROTTLE_POLL_MS);
+    }
+    return isFirst && running.isEmpty();
+  }
+
+  private void schedule(Runnable event, long delayMs) {
+    var unused = executor().schedule(() -> step(event), delayMs, TimeUnit.MILLISECONDS);
   }
 
   private void leaveQueue() {
     if (isQueued) {
       isQueued = false;
-      memory.dequeue(resume);
+      memory.dequeue(principal, resume);
     }
   }
 
@@ -291,15 +329,18 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private RequestParser.@Nullable Parsed readRequest() {
     ByteBuffer frame =
-        input.poll(session.needsCredentials() ? HANDSHAKE_BYTES_MAX : REQUEST_BYTES_MAX);
+        input.poll(
+            session.needsCredentials() ? HANDSHAKE_BYTES_MAX : port.limits().requestBytesMax());
+    followPrincipal();
     int announcedBytes = input.largeBytes();
     if (announcedBytes > 0
         && largeBytes == 0
-        && port.largeRequests().tryTake(announcedBytes, resume)) {
+        && isLargeDue()
+        && port.largeRequests().tryTake(principal, announcedBytes, resume)) {
       largeBytes = announcedBytes;
       stalledTicks = 0;
       input.admitLarge();
-      frame = input.poll(REQUEST_BYTES_MAX);
+      frame = input.poll(announcedBytes);
     }
     if (frame == null) {
       return null;
@@ -309,13 +350,30 @@ final class Connection extends ChannelInboundHandlerAdapter {
         : RequestParser.parse(frame, port.apis()::isServed);
   }
 
+  /**
+   * A large request waits for its quota and its turn before it takes memory. Only Produce may be
+   * large.
+   */
+  private boolean isLargeDue() {
+    if (isThrottled || !running.stream().allMatch(Exchange::isWrite)) {
+      return false;
+    }
+    Charge due = takeDueCharge(ApiKeys.PRODUCE);
+    if (due == null) {
+      releaseLarge();
+    } else {
+      nextCharge = due;
+    }
+    return due != null;
+  }
+
   private boolean hasTurn(RequestParser.Parsed request) {
     return running.isEmpty()
         || (running.element().isWrite()
             && running.element().api() == request.body().apiKey()
             && running.size() < OVERLAPPING_MAX
-            && runningBytes < OVERLAPPING_BYTES_MAX
-            && !memory.isFull());
+            && runningBytes + responseBytes < OVERLAPPING_BYTES_MAX
+            && !memory.isFull(principal));
   }
 
   /** Returns null if the quotas make the next request wait. */
@@ -325,9 +383,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     isThrottled = pauseMs > 0;
     nextCharge = isThrottled ? charge : null;
     if (isThrottled) {
-      var unused =
-          executor()
-              .schedule(() -> step(() -> isThrottled = false), pauseMs, TimeUnit.MILLISECONDS);
+      schedule(() -> isThrottled = false, pauseMs);
     }
     return isThrottled ? null : charge;
   }
@@ -339,6 +395,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     running.add(exchange);
     runningBytes += exchange.heldBytes();
     CompletableFuture<? extends ApiMessage> response;
+    Context named = Context.current().withValue(SharedBarrier.PRINCIPAL, principal);
+    Context outer = named.attach();
     try {
       request.checkSize();
       response =
@@ -347,6 +405,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
               : api.handler().handle(exchange, request.body().data());
     } catch (RuntimeException e) {
       response = CompletableFuture.failedFuture(e);
+    } finally {
+      named.detach(outer);
     }
     if (response.isDone() && !response.isCompletedExceptionally()) {
       // Encoded at once, so that the objects of large responses do not pile up uncounted.
@@ -372,7 +432,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     session.admit(api, isHandshake);
     if (!isEstablished && !isHandshake) {
       isEstablished = true;
-      port.onEstablished(channel);
+      port.onEstablished(channel, session.caller().principal());
     }
   }
 
@@ -416,9 +476,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
         exchange.setBareResponse(reply.authBytes());
       }
     } else if (body != null && exchange.expectsResponse()) {
-      long before = exchange.heldBytes();
+
       exchange.encode(body);
-      runningBytes += exchange.heldBytes() - before;
+      responseBytes += exchange.responseBytes();
+      if (!exchange.tryHoldResponse()) {
+        throw new Refusal(
+            Refusal.Reason.MEMORY,
+            port.limits().memory().throttled(Bound.RESPONSES, principal).message());
+      }
     }
     isDraining |= endsConnection(exchange, error);
   }
@@ -454,6 +519,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private void finish(Exchange exchange) {
     runningBytes -= exchange.heldBytes();
+    responseBytes -= exchange.responseBytes();
     exchange.finish();
     leaveQueue();
     if (exchange.isLarge()) {
@@ -462,7 +528,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void releaseLarge() {
-    port.largeRequests().release(largeBytes, resume);
+    port.largeRequests().release(principal, resume);
     largeBytes = 0;
   }
 
@@ -474,7 +540,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
     // Closing the connection would not free the bytes of a running write.
     boolean isWriting = oldest != null && awaitsBroker && oldest.isWrite();
-    long allBytes = heldBytes + largeBytes;
+
     boolean isStalled =
         allBytes > PortMemory.FREE_BYTES
             && !isWriting
@@ -482,10 +548,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     stalledTicks = isStalled ? stalledTicks + 1 : 0;
     idleTicks = transferredBytes > 0 || awaitsBroker ? 0 : idleTicks + 1;
     transferredBytes = 0;
-    boolean isMemoryShort =
-        memory.shortages() != seenShortages || (largeBytes > 0 && port.largeRequests().isWanted());
-    seenShortages = memory.shortages();
-    if ((isMemoryShort && stalledTicks >= STALLED_TICKS_MAX)
+    if ((stalledTicks >= STALLED_TICKS_MAX && isMemoryShort())
         || (oldest != null && idleTicks >= UNREAD_TICKS_MAX)) {
       throw new Refusal(
           Refusal.Reason.STALLED, "it holds " + allBytes + " bytes and makes no progress");
@@ -493,6 +556,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
     if (idleTicks >= port.limits().idleTicksMax()) {
       close();
     }
+  }
+
+  /** Only a principal that holds much loses connections. */
+  private boolean isMemoryShort() {
+    return isQueued
+        || (responseBytes > 0 && responses().isShort(principal))
+        || (largeBytes > 0 && port.largeRequests().isWanted(principal, resume));
   }
 
   private void fail(Throwable cause) {

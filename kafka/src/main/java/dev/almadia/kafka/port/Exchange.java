@@ -2,6 +2,7 @@
 package dev.almadia.kafka.port;
 
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.access.Action;
 import dev.almadia.broker.metadata.core.access.Actions;
 import dev.almadia.broker.security.CallRights;
@@ -33,6 +34,7 @@ final class Exchange implements RequestContext {
   private final RequestParser.Parsed request;
   private final Set<Permission> permissions;
   private final Charge charge;
+  private final FairShares.Holding responseMemory;
   private final long startNanos = System.nanoTime();
   private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
 
@@ -57,6 +59,7 @@ final class Exchange implements RequestContext {
     rights = new RequestRights(session, api());
     CallContext shared = session.call();
     call = shared.in(shared.context().withValue(CallRights.KEY, session.follow(rights)));
+    responseMemory = connection.responses().open(session.caller().principal());
   }
 
   ApiKeys api() {
@@ -131,7 +134,24 @@ final class Exchange implements RequestContext {
   }
 
   long heldBytes() {
-    return request.heapBytes() + responseBytes;
+    return request.heapBytes();
+  }
+
+  int responseBytes() {
+    return responseBytes;
+  }
+
+  /**
+   * Counts the encoded response, unless it is small or the handler has reserved nearly all of it.
+   */
+  boolean tryHoldResponse() {
+    int bytes = responseBytes - PortMemory.FREE_BYTES;
+    return bytes <= 0 || (bytes < connection.responses().limit() && responseMemory.trySet(bytes));
+  }
+
+  @Override
+  public FairShares.Holding responseMemory() {
+    return responseMemory;
   }
 
   long ageNanos() {
@@ -141,6 +161,7 @@ final class Exchange implements RequestContext {
   void finish() {
     charge.close();
     rights.forget();
+    responseMemory.close();
     finished.complete(true);
   }
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.security.tls.ConnectionLimits;
 import dev.almadia.broker.server.KafkaModule;
 import dev.almadia.broker.transport.grpc.EventLoops;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +48,7 @@ public final class KafkaPort implements KafkaModule.Port {
   private final EventLoops loops;
   private final Channel listener;
   private final int port;
+  private final AtomicLong heldBytes = new AtomicLong();
 
   // Set once, before the first connection is accepted.
   private volatile ApiTable apis;
@@ -61,8 +65,9 @@ public final class KafkaPort implements KafkaModule.Port {
     this.limits = limits;
     admission =
         new ConnectionLimits(limits.connectionsMax(), limits.perAddressMax(), host.hasTls());
-    memory = new PortMemory(limits.heldBytesMax());
-    largeRequests = new LargeRequests(limits.heldBytesMax());
+    admission.reportTo(limits.memory(), "Kafka");
+    memory = new PortMemory(limits.memory().of(Bound.REQUESTS));
+    largeRequests = new LargeRequests(limits.memory().of(Bound.REQUESTS));
     apis = new ApiTable(List.of(), host);
     // Epoll would read a closed connection to its end at once, and drop its waiting writes with
     // acks=0.
@@ -114,8 +119,16 @@ public final class KafkaPort implements KafkaModule.Port {
     }
   }
 
-  void onEstablished(Channel channel) {
-    admission.endHandshake(channel);
+  void onEstablished(Channel channel, String principal) {
+    if (!admission.tryClaim(channel, principal)) {
+      throw new Refusal(
+          Refusal.Reason.CONNECTIONS,
+          SafeText.of(principal) + " has its share of the port's connections");
+    }
+  }
+
+  void addHeldBytes(long bytes) {
+    heldBytes.addAndGet(bytes);
   }
 
   synchronized void onClosed(Connection connection) {
@@ -169,7 +182,7 @@ public final class KafkaPort implements KafkaModule.Port {
 
   /** The bytes of requests and responses in memory. */
   public long heldBytes() {
-    return memory.heldBytes() + largeRequests.heldBytes();
+    return heldBytes.get();
   }
 
   @Override

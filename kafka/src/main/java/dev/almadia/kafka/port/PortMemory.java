@@ -1,72 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
-import java.util.LinkedHashSet;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
+import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.SetMultimap;
+import dev.almadia.broker.core.FairShares;
 
 /**
- * Counts the bytes that all connections hold: received bytes, running requests and unsent
- * responses. Any thread.
+ * Decides which connections may read. Their received bytes and running requests count in the memory
+ * for requests, which all ports share. Any thread.
  *
- * <p>An announced length costs nothing. When the memory is full, connections that hold more than
- * {@link #FREE_BYTES} stop reading and queue. The first in the queue may finish one request, so
- * partly received requests cannot block each other for ever.
+ * <p>An announced length costs nothing. When a principal holds as much as is free, those of its
+ * connections that hold more than {@link #FREE_BYTES} stop reading and queue. The first in each
+ * queue may finish one request, so partly received requests cannot block each other for ever. It
+ * also polls, because other ports free memory without notice, and it resumes the next when it
+ * leaves.
  */
 final class PortMemory {
   /** A connection may always hold this much, so heartbeats and small writes never wait. */
   static final int FREE_BYTES = 8 << 10;
 
-  private final long bytesMax;
-  private final AtomicLong heldBytes = new AtomicLong();
+  private final FairShares requests;
 
-  /** The callbacks that resume queued connections. Guarded by this. */
-  private final Set<Runnable> queue = new LinkedHashSet<>();
+  /** The callbacks that resume queued connections, by principal. Guarded by this. */
+  private final SetMultimap<String, Runnable> queues = LinkedHashMultimap.create();
 
-  /** Rises whenever the memory is found full. */
-  private final AtomicLong shortages = new AtomicLong();
-
-  PortMemory(long bytesMax) {
-    this.bytesMax = bytesMax;
+  PortMemory(FairShares requests) {
+    this.requests = requests;
   }
 
-  long heldBytes() {
-    return heldBytes.get();
+  boolean isFull(String principal) {
+    return requests.spare(principal) <= 0;
   }
 
-  long shortages() {
-    return shortages.get();
+  /** Whether reads that were already under way have exceeded the principal's share. */
+  boolean isOverdrawn(String principal) {
+    return requests.room(principal) < 0;
   }
 
-  boolean isFull() {
-    return heldBytes.get() >= bytesMax;
+  /** Queues a connection unless it is queued already, and returns whether it is the first. */
+  synchronized boolean enqueue(String principal, Runnable resume) {
+    queues.put(principal, resume);
+    return queues.get(principal).iterator().next().equals(resume);
   }
 
-  /** Whether reads and responses that were already under way have exceeded the limit by half. */
-  boolean isOverdrawn() {
-    return heldBytes.get() >= bytesMax + bytesMax / 2;
-  }
-
-  /** Takes bytes, or returns them if negative. */
-  void add(long bytes) {
-    long after = heldBytes.addAndGet(bytes);
-    if (after < bytesMax && after - bytes >= bytesMax) {
-      synchronized (this) {
-        queue.forEach(Runnable::run);
-      }
-    }
-  }
-
-  /** Queues a connection unless it is queued already, and returns whether it may read. */
-  synchronized boolean enqueue(Runnable resume) {
-    shortages.incrementAndGet();
-    queue.add(resume);
-    return !isFull() || queue.iterator().next().equals(resume);
-  }
-
-  synchronized void dequeue(Runnable resume) {
-    if (queue.remove(resume) && !queue.isEmpty()) {
-      queue.iterator().next().run();
+  synchronized void dequeue(String principal, Runnable resume) {
+    if (queues.remove(principal, resume) && queues.containsKey(principal)) {
+      queues.get(principal).iterator().next().run();
     }
   }
 }

@@ -4,6 +4,7 @@ package dev.almadia.kafka.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.DescriptorProtos.MethodOptions.IdempotencyLevel;
+import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.TopicServiceGrpc;
@@ -55,5 +56,10 @@ class CarriedCallsTest {
         .unknownTaggedFields()
         .set(1, new RawTaggedField(CarriedCalls.MESSAGE_TAG, new byte[] {-1}));
     assertThat(refusalOf(request)).contains("must be the method's request");
+  }
+
+  @Test
+  void noCarriedCallReturnsRecordsPastTheReadQuota() {
+    assertThat(CarriedCalls.METHODS).noneMatch(QuotaGate::isRead);
   }
 }

@@ -12,6 +12,7 @@ import static dev.almadia.kafka.data.TestTopic.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
 import dev.almadia.v1.ConsumerServiceGrpc;
@@ -26,7 +27,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Uuid;
@@ -377,16 +377,16 @@ class DataApisTest {
 
   @Test
   void sessionsShareALimitOfPartitions() {
-    Semaphore room = new Semaphore(3);
-    FetchSession first = new FetchSession(room);
-    FetchSession second = new FetchSession(room);
+    FairShares room = new FairShares(2 * 3 * FetchSession.PARTITION_BYTES);
+    FetchSession first = new FetchSession(room, "ann");
+    FetchSession second = new FetchSession(room, "ann");
     FetchRequestData request = topic.fetch(1, 0, 0).setSessionEpoch(0);
     first.update(request, (short) 18, () -> 7);
 
     assertThat(second.update(request, (short) 18, () -> 8)).hasSize(2);
     assertThat(List.of(first.id(), second.id())).containsExactly(7, 0);
     first.close();
-    assertThat(room.availablePermits()).isEqualTo(3);
+    assertThat(room.used()).isZero();
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.almadia.kafka.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.core.FairShares;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -10,7 +11,8 @@ class ResponseMemoryTest {
   private static final int MIB = 1 << 20;
 
   private long nowNanos;
-  private final ResponseMemory memory = new ResponseMemory(64 * MIB, () -> nowNanos);
+  private final FairShares shares = new FairShares(128 * MIB);
+  private final ResponseMemory memory = new ResponseMemory(shares, () -> nowNanos);
 
   @Test
   void everyConnectionGetsItsFloorWhileOthersHoldTheBudget() {
@@ -27,7 +29,11 @@ class ResponseMemoryTest {
       boolean unused = account.tryHold(Math.max(MIB, account.reserve(50 * MIB)));
     }
 
-    assertThat(memory.heldBytes()).isBetween(64L * MIB, 129L * MIB);
+    assertThat(memory.heldBytes()).isBetween(64L * MIB, 112L * MIB);
+    ResponseMemory.Account other = memory.new Account();
+    other.begin("bob", shares.open("bob"));
+    assertThat(other.reserve(MIB)).as("another principal still reads").isEqualTo(MIB);
+    assertThat(other.tryHold(MIB)).isTrue();
   }
 
   @Test

@@ -4,6 +4,7 @@ package dev.almadia.kafka.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.almadia.broker.core.FairShares;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -13,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 class ShareSessionTest {
-  private final AtomicLong room = new AtomicLong(100);
+  private final FairShares room = new FairShares(2 * 100 * ShareSession.ENTRY_BYTES);
   private final AtomicLong nowNanos = new AtomicLong();
   private final ShareSessions sessions = new ShareSessions(room, nowNanos::get);
   private final ShareSessions.Key key = new ShareSessions.Key("ann", "g", "m");
@@ -35,8 +36,10 @@ class ShareSessionTest {
 
     assertThat(session.roomForLeases()).isZero();
     assertThat(new ShareSession(key, room, nowNanos::get).roomForLeases()).isEqualTo(16);
+    var ofBob = new ShareSessions.Key("bob", "g", "m");
+    assertThat(new ShareSession(ofBob, room, nowNanos::get).roomForLeases()).isEqualTo(50);
     assertThat(session.close()).hasSize(100);
-    assertThat(room).hasValue(100);
+    assertThat(room.used()).isZero();
   }
 
   @Test
@@ -91,7 +94,7 @@ class ShareSessionTest {
     assertThat(sessions.close(session, before)).isEmpty();
     assertThat(session.maybeHold(before, null, List.of(), 0)).isFalse();
     assertThat(sessions.closeAll(next).get(key)).hasSize(3);
-    assertThat(room).hasValue(100);
+    assertThat(room.used()).isZero();
   }
 
   @Test
@@ -102,7 +105,7 @@ class ShareSessionTest {
         .filteredOn(one -> one != null)
         .hasSize(10);
     sessions.closeAll(opener);
-    assertThat(room).hasValue(100);
+    assertThat(room.used()).isZero();
   }
 
   @Test

@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.kafka.RawClient;
 import dev.almadia.kafka.TestPort;
 import dev.almadia.kafka.api.Api;
@@ -75,7 +77,7 @@ class KafkaPortTest {
   private KafkaPort port;
 
   private void start() throws IOException {
-    start(new PortLimits(100, 0, 64 * MIB, 1000, 600));
+    start(TestPort.limits(100, 0, 64 * MIB, 1000, 600));
   }
 
   private void start(PortLimits limits) throws IOException {
@@ -123,6 +125,8 @@ class KafkaPortTest {
     if (port != null) {
       try {
         until(() -> port.heldBytes() == 0 && port.connections() == 0);
+        assertThat(List.of(Bound.REQUESTS, Bound.RESPONSES))
+            .allMatch(bound -> port.limits().memory().of(bound).used() == 0);
       } finally {
         port.close();
       }
@@ -314,7 +318,7 @@ class KafkaPortTest {
 
   @Test
   void silentConnectionsMakeRoomForClients() throws IOException {
-    start(new PortLimits(2, 0, MIB, 1000, 600));
+    start(TestPort.limits(2, 0, MIB, 1000, 600));
     RawClient first = connect();
     assertServed(first);
     RawClient silent = connect();
@@ -327,7 +331,7 @@ class KafkaPortTest {
 
   @Test
   void limitsTheConnectionsOfAnAddress() throws IOException {
-    start(new PortLimits(100, 1, MIB, 1000, 600));
+    start(TestPort.limits(100, 1, MIB, 1000, 600));
     RawClient first = connect();
     assertServed(first);
     assertThat(connect().isClosedByBroker()).isTrue();
@@ -340,7 +344,7 @@ class KafkaPortTest {
   @Test
   @Tag("integration")
   void closesIdleConnections() throws IOException {
-    start(new PortLimits(2, 0, MIB, 5, 3));
+    start(TestPort.limits(2, 0, MIB, 5, 3));
     assertThat(connect().isClosedByBroker()).isTrue();
   }
 
@@ -356,7 +360,7 @@ class KafkaPortTest {
 
   @Test
   void requestsThatTogetherExceedTheMemoryAllFinish() throws Exception {
-    start(new PortLimits(100, 0, 4 * MIB, HANG_MS, 600));
+    start(TestPort.limits(100, 0, 4 * MIB, HANG_MS, 600));
     byte[] frame =
         RawClient.encode(new RequestHeader(ApiKeys.PRODUCE, (short) 9, "", 1), produce(1, MIB / 2));
     int most = frame.length - 10;
@@ -365,7 +369,7 @@ class KafkaPortTest {
           .sendBytes(
               ByteBuffer.allocate(4 + most).putInt(frame.length).put(frame, 0, most).array());
     }
-    until(() -> port.memory().isFull());
+    until(() -> port.memory().isFull(""));
     for (RawClient client : clients) {
       client.sendBytes(Arrays.copyOfRange(frame, most, frame.length));
     }
@@ -378,14 +382,14 @@ class KafkaPortTest {
 
   @Test
   void closesAStalledSenderWhenMemoryIsShort() throws IOException {
-    start(new PortLimits(100, 0, MIB, 20, 60_000));
+    start(TestPort.limits(100, 0, MIB, 20, 60_000));
     connect().sendBytes(ByteBuffer.allocate(MIB + 4).putInt(8 * MIB).array());
     until(() -> host.refusals.contains(Reason.STALLED));
   }
 
   @Test
   void closesAClientThatDoesNotRead() throws IOException {
-    start(new PortLimits(100, 0, 64 * MIB, 2, 60_000));
+    start(TestPort.limits(100, 0, 64 * MIB, 2, 60_000));
     connect().send(new FetchRequestData().setMaxBytes(40), 12);
     until(() -> host.refusals.contains(Reason.STALLED));
   }
@@ -503,5 +507,32 @@ class KafkaPortTest {
     assertThat(writes).isEmpty();
     debtMs.set(0);
     nextWrite().complete(new ProduceResponseData());
+  }
+
+  @Test
+  void requestsThatWaitForAQuotaDoNotStopAnotherPrincipal() throws Exception {
+    start(TestPort.limits(100, 0, MIB, HANG_MS, 600));
+    AtomicInteger debtMs = new AtomicInteger(1);
+    host.charge =
+        new Charge() {
+          @Override
+          public long waitMs() {
+            return debtMs.get();
+          }
+        };
+    connect().send(produce(1, MIB + MIB / 8), 9);
+    until(() -> port.memory().isFull("") && host.charges.get() == 1);
+
+    host.charge = Charge.FREE;
+    host.nextCaller = new Caller(Caller.Kind.API_KEY, "bob", List.of(), "", Caller.NEVER);
+    for (int bytes : List.of(MIB / 8, 9 * MIB)) {
+      RawClient bob = connect();
+      RequestHeader header = bob.send(produce(1, bytes), 9);
+      nextWrite().complete(new ProduceResponseData());
+      bob.receive(header);
+    }
+    debtMs.set(0);
+    nextWrite().complete(new ProduceResponseData());
+    assertThat(host.refusals).isEmpty();
   }
 }

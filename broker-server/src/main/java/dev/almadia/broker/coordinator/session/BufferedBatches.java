@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator.session;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.read.PartitionReader;
 import dev.almadia.internal.v1.OpaqueConsumeRecords;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueStoredBatch;
@@ -41,11 +42,13 @@ final class BufferedBatches {
   private final long nextOffset;
   private final OpaqueConsumeRecords compaction;
   private final Lease lease;
+  private final long heapBytes;
   private long bytes;
 
   /** Buffers a response that has at least one batch. */
   BufferedBatches(OpaqueFetchResponse answer, Lease lease) {
     this.lease = lease;
+    heapBytes = new PartitionReader.Fetched(answer, lease).heapBytes();
     nextOffset = answer.getNextOffset();
     compaction =
         OpaqueConsumeRecords.newBuilder()
@@ -91,6 +94,11 @@ final class BufferedBatches {
 
   long bytes() {
     return bytes;
+  }
+
+  /** The heap that it keeps in use until it is empty. */
+  long heapBytes() {
+    return heapBytes;
   }
 
   private static long endOffset(OpaqueStoredBatch head) {

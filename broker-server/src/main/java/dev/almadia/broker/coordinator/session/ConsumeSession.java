@@ -94,7 +94,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     // Reads go to the leaders for the client, wherever it is connected.
     this.call = call.ofSession();
     this.out = out;
-    this.executor = new StreamExecutor(broker, this::fail);
+    this.executor = new StreamExecutor(broker, call.caller(), this::fail);
     this.outbox = new Outbox(out);
     this.goAway = new GoAwayNotifier(broker);
   }

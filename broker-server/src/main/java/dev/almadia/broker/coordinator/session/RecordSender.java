@@ -4,10 +4,12 @@ package dev.almadia.broker.coordinator.session;
 import dev.almadia.broker.coordinator.core.Credit;
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.partition.read.PartitionPoller;
 import dev.almadia.broker.partition.read.PartitionReader;
 import dev.almadia.broker.partition.read.ReadTurns;
 import dev.almadia.broker.partition.read.SendQueue;
+import dev.almadia.broker.partition.read.StreamMemory;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.QuotaGate;
@@ -68,6 +70,7 @@ final class RecordSender {
   private final Counter delivered;
   private final BooleanSupplier hasQuota;
   private final ReadTurns turns;
+  private final StreamMemory memory;
   private final Credit credit = new Credit();
 
   private final SendQueue<OwnedPartition> sendQueue = new SendQueue<>();
@@ -91,8 +94,8 @@ final class RecordSender {
     this.session = session;
     this.finder = new OffsetFinder(context);
     this.delivered = delivered;
-    this.turns =
-        new ReadTurns(() -> ReadTurns.BUFFER_BYTES_MAX, session::partitionCount, this::mayRead);
+    this.memory = new StreamMemory(context.broker().memory(), context.call());
+    this.turns = new ReadTurns(memory::bufferBytes, session::partitionCount, this::mayRead);
     this.hasQuota =
         QuotaGate.sendPermit(
             context.call().context(), () -> context.executor().execute(this::resume));
@@ -120,8 +123,7 @@ final class RecordSender {
   /** Sends and reads as much as possible. Called whenever an obstacle may be gone. */
   void resume() {
     promised.drain(() -> outbox.isOpen() && membership.hasLease(), this::sendPromised);
-    sendQueue.drain(
-        () -> outbox.isOpen() && mayDeliver() && hasQuota.getAsBoolean(), this::sendBuffered);
+    sendQueue.drain(this::maySend, this::sendBuffered);
     if (!waiting.isEmpty() && mayRead()) {
       List<OwnedPartition> those = List.copyOf(waiting);
       waiting.clear();
@@ -133,7 +135,22 @@ final class RecordSender {
 
   /** To be called a few times a second. */
   void tick() {
+    Decision<?> room = memory.countPartitions(session.partitionCount());
+    if (room.isRefused()) {
+      session.fail(room.error());
+      return;
+    }
+    memory.tick(this::maySend, () -> sendQueue.drain(() -> true, this::readLater), this::resume);
     turns.tick();
+  }
+
+  private boolean maySend() {
+    return outbox.isOpen() && mayDeliver() && hasQuota.getAsBoolean();
+  }
+
+  private void readLater(OwnedPartition partition) {
+    dropBuffer(partition);
+    waiting.add(partition);
   }
 
   /** Starts the partition's next read if possible, then resumes the others. */
@@ -165,6 +182,7 @@ final class RecordSender {
     BufferedBatches buffered = partition.buffered();
     if (buffered != null) {
       bufferedBytes -= buffered.bytes();
+      memory.release(buffered.heapBytes());
       partition.buffer(null);
     }
     sendQueue.remove(partition);
@@ -177,7 +195,7 @@ final class RecordSender {
 
   /** Half of the buffer must be free; otherwise reads would often not fit and be wasted. */
   private boolean mayRead() {
-    return mayDeliver() && bufferedBytes < ReadTurns.BUFFER_BYTES_MAX / 2;
+    return mayDeliver() && memory.mayRead() && bufferedBytes < ReadTurns.BUFFER_BYTES_MAX / 2;
   }
 
   private void read(OwnedPartition partition) {
@@ -287,6 +305,9 @@ final class RecordSender {
       return false;
     }
     if (partition.maySend()) {
+      if (!memory.tryHold(batches.heapBytes())) {
+        return false;
+      }
       partition.buffer(batches);
       bufferedBytes += batches.bytes();
       sendQueue.add(partition);
@@ -321,8 +342,7 @@ final class RecordSender {
       return;
     }
     if (!context.mayRead(partition.source().getTopic())) {
-      dropBuffer(partition);
-      waiting.add(partition);
+      readLater(partition);
       return;
     }
     BufferedBatches.Piece piece = take(partition, buffered);
@@ -345,6 +365,7 @@ final class RecordSender {
     credit.charge(piece.records(), piece.bytes());
     own.charge(piece.records(), piece.bytes());
     if (buffered.isEmpty()) {
+      memory.release(buffered.heapBytes());
       partition.buffer(null);
     }
     return piece;

@@ -131,7 +131,8 @@ public final class KafkaAppends {
         conditionsOf(
             batches, orderOf(request), request.hasTransaction() ? request.getTransaction() : null);
     int bytes = request.getBatches().size();
-    if (!budget.tryTake(CallContext.BROKERS, bytes)) {
+    Object account = ByteBudget.forwardedFor(request.getPrincipal());
+    if (!budget.tryTake(account, bytes)) {
       return Async.refused(Errors.throttled("produce buffer", budget.bytesMax()));
     }
     CompletableFuture<AppendResult> written = new CompletableFuture<>();
@@ -146,7 +147,7 @@ public final class KafkaAppends {
             written::complete));
     return written.thenApply(
         result -> {
-          budget.giveBack(CallContext.BROKERS, bytes);
+          budget.giveBack(account, bytes);
           if (result instanceof AppendResult.Failed failed) {
             throw new BrokerException(failed.error());
           }

@@ -11,6 +11,7 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ChildContexts;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -66,19 +67,21 @@ public final class KafkaFetches {
    */
   public CompletableFuture<List<KafkaReadResult>> fetch(
       FetchKafkaRequest request, FetchMemory memory, CallContext call, Executor executor) {
+    ReadPool pool = broker.readPool().of(call.caller());
     if (!request.getRack().isEmpty()) {
       return new RackReads(reads)
           .plan(request)
           .thenCompose(
               plan ->
                   new LocalKafkaFetch(
-                          new LocalKafkaFetch.Parts(reads, cursors, checked, executor, plan),
+                          new LocalKafkaFetch.Parts(reads, cursors, checked, executor, pool, plan),
                           request,
                           memory,
                           call.context())
                       .startOnExecutor());
     }
-    var parts = new LocalKafkaFetch.Parts(reads, cursors, checked, executor, RackReads.Plan.NONE);
+    var parts =
+        new LocalKafkaFetch.Parts(reads, cursors, checked, executor, pool, RackReads.Plan.NONE);
     return call.hop() == Hop.PROXY && request.getReadsCount() > 0
         ? new ProxiedFetch(request, memory, parts).start(call.context())
         : new LocalKafkaFetch(parts, request, memory, call.context()).start();

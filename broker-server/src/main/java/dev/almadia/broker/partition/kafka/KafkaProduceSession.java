@@ -165,7 +165,7 @@ public final class KafkaProduceSession {
                 }
               });
         };
-    if (!broker.readPool().maybeRun(task)) {
+    if (!broker.readPool().of(request.call().caller()).maybeRun(task)) {
       Async.schedule(broker, () -> checkOnReadPool(request), POOL_PAUSE_MS);
     }
   }

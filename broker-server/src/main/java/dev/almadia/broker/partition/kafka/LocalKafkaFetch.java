@@ -20,6 +20,7 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.LongPoll;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.ByteSlices;
@@ -65,6 +66,7 @@ final class LocalKafkaFetch {
       ReadCursor cursors,
       CheckedPieces checked,
       Executor executor,
+      ReadPool pool,
       RackReads.Plan rack) {}
 
   private final Leaders leaders;
@@ -76,6 +78,7 @@ final class LocalKafkaFetch {
   private final FetchMemory memory;
   private final Context context;
   private final Executor executor;
+  private final ReadPool pool;
   private final Deadline until;
   private final RackReads.Plan rack;
   private final CompletableFuture<List<KafkaReadResult>> done = new CompletableFuture<>();
@@ -108,6 +111,7 @@ final class LocalKafkaFetch {
     this.request = request;
     this.context = context;
     this.executor = parts.executor();
+    this.pool = parts.pool();
     this.until = broker.deadlineAfter(request.getMaxWaitMs());
   }
 
@@ -165,7 +169,7 @@ final class LocalKafkaFetch {
 
   private void resume(boolean mayBlock) {
     try {
-      (mayBlock ? broker.readPool().executor() : executor).execute(() -> continuePass(mayBlock));
+      (mayBlock ? pool.executor() : executor).execute(() -> continuePass(mayBlock));
     } catch (RejectedExecutionException e) {
       // The client gets what was read so far, and asks again.
       isFull = true;

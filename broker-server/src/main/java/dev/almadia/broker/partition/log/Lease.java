@@ -87,7 +87,7 @@ public final class Lease implements ReadBuffers {
         : entry;
   }
 
-  long bytes() {
+  public long bytes() {
     return bytes;
   }
 

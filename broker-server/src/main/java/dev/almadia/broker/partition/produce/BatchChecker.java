@@ -4,7 +4,7 @@ package dev.almadia.broker.partition.produce;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.routing.Async;
-import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.RetryBudget;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -14,7 +14,7 @@ import java.util.function.Function;
  * compressed batches go to the read pool, whose size bounds the memory used for inflating.
  */
 final class BatchChecker<T> {
-  private final BrokerContext broker;
+  private final ReadPool pool;
   private final BatchRouter.Request request;
   private final Function<ProducedBatch, T> step;
 
@@ -23,8 +23,8 @@ final class BatchChecker<T> {
    *
    * @param step works on the checked batch, on the same thread; it may inflate it
    */
-  BatchChecker(BrokerContext broker, BatchRouter.Request request, Function<ProducedBatch, T> step) {
-    this.broker = broker;
+  BatchChecker(ReadPool pool, BatchRouter.Request request, Function<ProducedBatch, T> step) {
+    this.pool = pool;
     this.request = request;
     this.step = step;
   }
@@ -40,9 +40,7 @@ final class BatchChecker<T> {
       return;
     }
     Async.whenDone(
-        broker.readPool().supply(this::check, budget),
-        next,
-        error -> next.accept(Decision.refuse(error)));
+        pool.supply(this::check, budget), next, error -> next.accept(Decision.refuse(error)));
   }
 
   private Decision<T> check() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.transport.grpc.CallContext;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -62,6 +64,9 @@ public final class ByteBudget {
   /** A connection of an authenticated client. */
   record Client(String principal, Object connection) {}
 
+  /** What all other brokers forward for a principal. Together they could fill the budget. */
+  record Forwarded(String principal) {}
+
   /** A waiting request for bytes. */
   static final class Turn {
     private final Account account;
@@ -109,7 +114,7 @@ public final class ByteBudget {
   /** Accounts with waiting requests, in serving order. */
   private final Deque<Account> waiting = new ArrayDeque<>();
 
-  private final Map<String, Long> heldByPrincipal = new HashMap<>();
+  private final FairShares principals;
   private @Nullable String lastPrincipal;
 
   /**
@@ -122,17 +127,23 @@ public final class ByteBudget {
 
   public ByteBudget(long bytesMax) {
     this.bytesMax = bytesMax;
+    this.principals = new FairShares(bytesMax);
   }
 
-  /**
-   * The account of a call. A forwarded call was already charged to its principal by the first
-   * broker.
-   */
+  /** The account of a call. A forwarded call was already paced by the first broker. */
   static Object accountKey(CallContext call) {
     String principal = call.caller().principal();
-    return principal.isEmpty() || call.connection() == CallContext.BROKERS
-        ? call.connection()
-        : new Client(principal, call.connection());
+    if (call.connection() == CallContext.BROKERS) {
+      return forwardedFor(principal);
+    }
+    return principal.isEmpty() ? call.connection() : new Client(principal, call.connection());
+  }
+
+  /** The account of the writes that other brokers forward for a principal. */
+  public static Object forwardedFor(String principal) {
+    return principal.isEmpty() || principal.equals(Caller.SYSTEM.principal())
+        ? CallContext.BROKERS
+        : new Forwarded(principal);
   }
 
   /** Takes bytes for a caller that cannot wait, if there is room for it. */
@@ -200,8 +211,7 @@ public final class ByteBudget {
       account.heldBytes -= bytes;
       taken -= bytes;
       if (caller instanceof Client client) {
-        heldByPrincipal.computeIfPresent(
-            client.principal(), (name, held) -> held == bytes ? null : held - bytes);
+        principals.release(client.principal(), bytes);
       }
       forgetIfIdle(account);
       next = serve();
@@ -268,6 +278,9 @@ public final class ByteBudget {
   }
 
   private boolean hasShare(Account account, long bytes) {
+    if (account.caller instanceof Forwarded) {
+      return FairShares.admits(bytesMax, taken, account.heldBytes, bytes);
+    }
     return account.heldBatches == 0
         || account.caller == CallContext.BROKERS
         || account.heldBytes + bytes <= (bytesMax - taken - bytes) / SHARE;
@@ -281,7 +294,7 @@ public final class ByteBudget {
     if (!(account.caller instanceof Client client)) {
       return true;
     }
-    long held = heldByPrincipal.getOrDefault(client.principal(), 0L);
+    long held = principals.heldBy(client.principal());
     boolean isContended = contendedBytes > 0 || isAnotherPrincipal(client);
     return held == 0 || held < (bytesMax - taken) / (isContended && !mayHoldHalf ? SHARE : 1);
   }
@@ -295,6 +308,7 @@ public final class ByteBudget {
     return bytes >= BIG_BYTES
         && account.heldBigBatches > 0
         && account.caller != CallContext.BROKERS
+        && !(account.caller instanceof Forwarded)
         && smallNearBig(account) >= MANY;
   }
 
@@ -326,7 +340,7 @@ public final class ByteBudget {
     }
     taken += bytes;
     if (account.caller instanceof Client client) {
-      heldByPrincipal.merge(client.principal(), bytes, Long::sum);
+      principals.add(client.principal(), bytes);
       contendedBytes = isAnotherPrincipal(client) ? bytesMax : contendedBytes - bytes;
       lastPrincipal = client.principal();
     }

@@ -216,6 +216,7 @@ public final class PartitionAppender {
     private CompletableFuture<AppendResult> rebuild(UnaryOperator<ProducedBatch> change) {
       return broker
           .readPool()
+          .of(part.call().caller())
           .supply(() -> part.with(change.apply(part.batch())), budget)
           .thenCompose(
               next -> {

@@ -198,7 +198,7 @@ final class LocalFetch {
   }
 
   private void onReadPool(Runnable step) {
-    run(broker.readPool(), step);
+    run(read.pool(), step);
   }
 
   private void run(ReadPool pool, Runnable step) {

@@ -15,6 +15,7 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderCall;
 import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
@@ -112,6 +113,13 @@ public final class PartitionReader {
   /** A response, whose batches are valid until its lease is released. */
   public record Fetched(OpaqueFetchResponse response, Lease lease) {
     static final Fetched NONE = new Fetched(OpaqueFetchResponse.getDefaultInstance(), Lease.NONE);
+
+    /** The heap that its records keep in use. A small piece keeps its whole entry. */
+    public long heapBytes() {
+      return response.getBatchesCount() == 0
+          ? 0
+          : Math.max(lease.bytes(), response.getSerializedSize());
+    }
   }
 
   /**
@@ -351,6 +359,10 @@ public final class PartitionReader {
 
     Position position() {
       return position;
+    }
+
+    ReadPool pool() {
+      return broker.readPool().of(call.caller());
     }
 
     Context context() {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -16,11 +17,13 @@ public final class StreamExecutor {
   private static final int BACKOFF_MS = 250;
 
   private final BrokerContext broker;
+  private final Caller caller;
   private final SynchronizationContext sync;
 
   /** If a step throws, {@code fail} runs as a further step with an internal error. */
-  public StreamExecutor(BrokerContext broker, Consumer<BrokerError> fail) {
+  public StreamExecutor(BrokerContext broker, Caller caller, Consumer<BrokerError> fail) {
     this.broker = broker;
+    this.caller = caller;
     this.sync =
         new SynchronizationContext(
             (thread, thrown) -> {
@@ -36,7 +39,7 @@ public final class StreamExecutor {
 
   /** Runs a step on the read pool. A shard uses this, as queued steps may send many records. */
   public void handOff(Runnable step) {
-    if (!broker.readPool().maybeRun(() -> execute(step))) {
+    if (!broker.readPool().of(caller).maybeRun(() -> execute(step))) {
       Async.schedule(broker, () -> execute(step), 1);
     }
   }

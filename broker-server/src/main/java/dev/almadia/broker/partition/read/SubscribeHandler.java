@@ -17,12 +17,10 @@ import dev.almadia.v1.SubscribeRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,17 +28,12 @@ import org.jspecify.annotations.Nullable;
  * call; nothing blocks.
  */
 public final class SubscribeHandler {
-  /** Approximate limit on the bytes that all subscriptions buffer for slow clients. */
-  private static final long HELD_BYTES_MAX = 128 << 20;
 
   private final PartitionReads reads;
   private final ResolveOffsetsHandler resolver;
 
   /** Sessions tick in their order of arrival, so that a simulation replays. */
   private final Queue<SubscribeSession> sessions = new ConcurrentLinkedQueue<>();
-
-  /** Each read needs the count, and the queue counts in linear time. */
-  private final AtomicInteger sessionCount = new AtomicInteger();
 
   public SubscribeHandler(PartitionReads reads) {
     this.reads = reads;
@@ -50,20 +43,11 @@ public final class SubscribeHandler {
   /** Called a few times a second. */
   public void tick() {
     sessions.forEach(SubscribeSession::tick);
-    for (Iterator<SubscribeSession> all = sessions.iterator(); all.hasNext(); ) {
-      if (all.next().ended()) {
-        all.remove();
-        sessionCount.decrementAndGet();
-      }
-    }
-  }
-
-  private long heldBytesEach() {
-    return HELD_BYTES_MAX / Math.max(1, sessionCount());
+    sessions.removeIf(SubscribeSession::ended);
   }
 
   public int sessionCount() {
-    return sessionCount.get();
+    return sessions.size();
   }
 
   /** Starts a subscription. Must be called in the gRPC handler. */
@@ -86,8 +70,8 @@ public final class SubscribeHandler {
             .find(request.getTopic(), request.getPartitionsList(), call)
             .thenCompose(topic -> plan(request, topic, call.about(topic.topicId()))),
         plan -> {
-          var session = new SubscribeSession(reads, request, plan, this::heldBytesEach, out);
-          sessionCount.incrementAndGet();
+          var session = new SubscribeSession(reads, request, plan, out);
+
           sessions.add(session);
           holder.session = session;
           if (holder.gone) {
@@ -103,11 +87,13 @@ public final class SubscribeHandler {
       SubscribeRequest request, TopicImage topic, CallContext call) {
     List<Integer> partitions = ResolveOffsetsHandler.partitions(topic, request.getPartitionsList());
     checkPartitions(request, topic, partitions).require();
+    StreamMemory memory = new StreamMemory(reads.leaders().broker().memory(), call);
+    memory.countPartitions(partitions.size()).require();
     return starts(request, partitions, call)
         .thenCompose(
             starts ->
                 stops(request, partitions, call)
-                    .thenApply(stops -> new SubscribeSession.Plan(call, starts, stops)));
+                    .thenApply(stops -> new SubscribeSession.Plan(call, starts, stops, memory)));
   }
 
   private static Decision<Ok> checkPartitions(

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.log.Lease;
@@ -27,7 +28,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 
 /**
  * One Subscribe stream, with a {@link PartitionPoller} per partition. A partition polls again only
@@ -47,7 +47,8 @@ final class SubscribeSession {
    * @param starts one per partition; the high watermark is -1 if unknown
    * @param stops exclusive, in the same order; Long.MAX_VALUE for none
    */
-  record Plan(CallContext call, List<ResolvedOffset> starts, List<Long> stops) {}
+  record Plan(
+      CallContext call, List<ResolvedOffset> starts, List<Long> stops, StreamMemory memory) {}
 
   private final BrokerContext broker;
   private final CallContext call;
@@ -61,6 +62,10 @@ final class SubscribeSession {
   private final GoAwayNotifier goAway;
   private final BooleanSupplier hasQuota;
   private final ReadTurns turns;
+  private final StreamMemory memory;
+
+  /** The partitions whose next read waits for memory. */
+  private final SendQueue<Partition> waiting = new SendQueue<>();
 
   /** The topic's number of partitions if it has grown, otherwise 0. */
   private int grownTo;
@@ -68,26 +73,23 @@ final class SubscribeSession {
   // Set on the stream executor; the ticker reads it to forget the session.
   private volatile boolean ended;
 
-  /**
-   * Creates a session that has not started.
-   *
-   * @param bufferBytes this stream's current share of the broker's buffer for all subscriptions
-   */
+  /** Creates a session that has not started. */
   SubscribeSession(
       PartitionReads reads,
       SubscribeRequest request,
       Plan plan,
-      LongSupplier bufferBytes,
       ServerCallStreamObserver<OpaqueSubscribeResponse> out) {
     int progressMs = request.getProgressIntervalMs();
     this.progressNanos =
         TimeUnit.MILLISECONDS.toNanos(progressMs == 0 ? PROGRESS_MS_DEFAULT : progressMs);
     this.broker = reads.leaders().broker();
     this.call = plan.call();
-    this.turns = new ReadTurns(bufferBytes, partitions::size, () -> !ended);
+    this.memory = plan.memory();
+    this.turns =
+        new ReadTurns(memory::bufferBytes, partitions::size, () -> !ended && memory.mayRead());
     this.out = out;
     this.hasQuota = QuotaGate.sendPermit(call.context(), this::ready);
-    this.executor = new StreamExecutor(broker, this::fail);
+    this.executor = new StreamExecutor(broker, call.caller(), this::fail);
     this.goAway = new GoAwayNotifier(broker);
     this.reads = reads;
     this.request = request;
@@ -125,6 +127,11 @@ final class SubscribeSession {
     if (isWhole && !request.hasStop() && request.getStopOffsetsCount() == 0) {
       int highest = partitions.stream().mapToInt(partition -> partition.number).max().orElseThrow();
       for (int number = highest + 1; number < count; number++) {
+        Decision<?> room = memory.countPartitions(partitions.size() + 1);
+        if (room.isRefused()) {
+          fail(room.error());
+          return;
+        }
         Partition added =
             open(
                 ResolvedOffset.newBuilder().setPartition(number).setHighWatermark(-1).build(),
@@ -181,6 +188,10 @@ final class SubscribeSession {
           }
           notifyGoAway();
           followGrowth();
+          memory.tick(
+              this::maySend,
+              () -> sendQueue.drain(() -> true, Partition::dropBuffered),
+              () -> waiting.drain(memory::mayRead, Partition::poll));
           turns.tick();
           long now = broker.nanoTime();
           for (Partition partition : partitions) {
@@ -192,9 +203,12 @@ final class SubscribeSession {
         });
   }
 
+  private boolean maySend() {
+    return !ended && out.isReady() && hasQuota.getAsBoolean();
+  }
+
   private void drain() {
-    sendQueue.drain(
-        () -> !ended && out.isReady() && hasQuota.getAsBoolean(), Partition::sendBuffered);
+    sendQueue.drain(this::maySend, Partition::sendBuffered);
     turns.resume();
     endIfDone();
   }
@@ -258,7 +272,9 @@ final class SubscribeSession {
     }
 
     private void poll() {
-      if (!ended && !isDone()) {
+      if (!memory.mayRead()) {
+        waiting.add(this);
+      } else if (!ended && !isDone()) {
         // A client that starts at the end learns at once that it is caught up.
         int waitMs = highWatermark < 0 ? 0 : PartitionPoller.WAIT_MS;
         poller.poll(nextOffset, new PartitionReader.Limits(0, Long.MAX_VALUE, waitMs), this);
@@ -267,6 +283,11 @@ final class SubscribeSession {
 
     @Override
     public void onRead(PartitionReader.Fetched fetched) {
+      if (!memory.tryHold(fetched.heapBytes())) {
+        fetched.lease().release();
+        waiting.add(this);
+        return;
+      }
       buffered = fetched;
       sendQueue.add(this);
       drain();
@@ -309,9 +330,17 @@ final class SubscribeSession {
       return buffered.response().getBatchesCount() > 0;
     }
 
+    private void dropBuffered() {
+      memory.release(buffered.heapBytes());
+      buffered.lease().release();
+      buffered = PartitionReader.Fetched.NONE;
+      waiting.add(this);
+    }
+
     private void sendBuffered() {
       OpaqueFetchResponse response = buffered.response();
       Lease lease = buffered.lease();
+      long heldBytes = buffered.heapBytes();
       buffered = PartitionReader.Fetched.NONE;
       boolean wasCaughtUp = isCaughtUp();
       highWatermark = Math.max(highWatermark, response.getHighWatermark());
@@ -336,6 +365,7 @@ final class SubscribeSession {
         wasCaughtUp = false;
       }
       lease.release();
+      memory.release(heldBytes);
       if (owesProgress || isDone() || (isCaughtUp() && !wasCaughtUp)) {
         sendProgress();
       }

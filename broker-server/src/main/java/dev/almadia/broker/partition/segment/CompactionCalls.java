@@ -76,7 +76,7 @@ public final class CompactionCalls {
                       ConsumerServiceGrpc.getGetLatestMethod(), forwarded, Forwarder.Effect.READ),
                   (partition, view) ->
                       partition.read(
-                          broker.readPool(),
+                          broker.readPool().of(call.caller()),
                           () -> responseOf(topic, number, partition, request.getKey())));
             });
   }

@@ -3,7 +3,9 @@ package dev.almadia.broker.security.tls;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.config.Setting;
+import dev.almadia.broker.core.FairShares;
 import io.netty.channel.Channel;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -13,14 +15,15 @@ import java.util.function.Consumer;
 
 /**
  * Admits the connections of one port. At a limit of the whole port, the oldest unfinished handshake
- * makes room: refusing the newest would let silent sockets lock everyone out. Any thread.
+ * makes room: refusing the newest would let silent sockets lock everyone out. Authenticated
+ * principals have {@link FairShares} of the connections. Any thread.
  */
 public final class ConnectionLimits {
   /** An unfinished TLS handshake holds memory for a peer that has proved nothing. */
   static final int HANDSHAKES_MAX = 2_048;
 
-  /** Less than a connection needs, so the automatic limit refuses nothing that would have fit. */
-  private static final long CONNECTION_HEAP_BYTES = 8 << 10;
+  /** The connections of a port may take the heap divided by this. */
+  private static final int HEAP_DIVISOR = 16;
 
   private final long connectionsMax;
   private final int perAddressMax;
@@ -28,6 +31,12 @@ public final class ConnectionLimits {
   private final Multiset<String> addresses = HashMultiset.create();
   private final Map<Channel, Admitted> connections = new HashMap<>();
   private final Set<Admitted> handshakes = new LinkedHashSet<>();
+
+  /** The handshakes, and the connections that have yet to show credentials. */
+  private final Set<Admitted> unproven = new LinkedHashSet<>();
+
+  private final Map<Channel, String> owners = new HashMap<>();
+  private final FairShares shares;
 
   private record Admitted(Channel channel, String address, Consumer<String> close) {}
 
@@ -40,12 +49,13 @@ public final class ConnectionLimits {
   public ConnectionLimits(int connectionsMax, int perAddressMax, boolean hasTls) {
     this.handshakesMax = hasTls ? HANDSHAKES_MAX : Integer.MAX_VALUE;
     this.connectionsMax = connectionsMax;
+    this.shares = new FairShares(connectionsMax);
     this.perAddressMax = perAddressMax == 0 ? Integer.MAX_VALUE : perAddressMax;
   }
 
   /** Returns as many connections as the heap and this share of the file descriptors allow. */
-  static int automatic(int files) {
-    return (int) Math.min(files, Runtime.getRuntime().maxMemory() / CONNECTION_HEAP_BYTES);
+  public static int automatic(int files, long heapBytes, int bytesEach) {
+    return (int) Math.min(files, heapBytes / HEAP_DIVISOR / bytesEach);
   }
 
   /**
@@ -64,17 +74,18 @@ public final class ConnectionLimits {
     addresses.add(address);
     connections.put(channel, admitted);
     handshakes.add(admitted);
+    unproven.add(admitted);
     var unused = channel.closeFuture().addListener(closed -> release(admitted));
     if (connections.size() > connectionsMax) {
-      closeOldestHandshake("the port's limit of " + connectionsMax + " connections is reached");
+      closeOldest(unproven, "the port's limit of " + connectionsMax + " connections is reached");
     } else if (handshakes.size() > handshakesMax) {
-      closeOldestHandshake("too many handshakes are unfinished");
+      closeOldest(handshakes, "too many handshakes are unfinished");
     }
     return connections.containsKey(channel);
   }
 
-  private void closeOldestHandshake(String reason) {
-    Admitted oldest = handshakes.iterator().next();
+  private void closeOldest(Set<Admitted> candidates, String reason) {
+    Admitted oldest = candidates.iterator().next();
     release(oldest);
     oldest.close.accept(reason);
   }
@@ -83,12 +94,51 @@ public final class ConnectionLimits {
     if (connections.remove(admitted.channel) != null) {
       addresses.remove(admitted.address);
       handshakes.remove(admitted);
+      unproven.remove(admitted);
+      String owner = owners.remove(admitted.channel);
+      if (owner != null) {
+        shares.release(owner, 1);
+      }
     }
   }
 
   /** From now on the connection makes room for no other. */
   public synchronized void endHandshake(Channel channel) {
+    endTlsHandshake(channel);
+    unproven.remove(connections.get(channel));
+  }
+
+  /** The connection still makes room on a full port, until a principal claims it. */
+  synchronized void endTlsHandshake(Channel channel) {
     handshakes.remove(connections.get(channel));
+  }
+
+  /**
+   * Counts a connection for its first principal and ends its handshake, unless that one has used up
+   * its share. Callers without credentials can fill the port.
+   */
+  public synchronized boolean tryClaim(Channel channel, String principal) {
+    if (connections.containsKey(channel) && !owners.containsKey(channel)) {
+      if (!principal.equals(FairShares.NOBODY) && !shares.admits(principal, 1)) {
+        return false;
+      }
+      shares.add(principal, 1);
+      owners.put(channel, principal);
+      endHandshake(channel);
+    }
+    return true;
+  }
+
+  /** Lets health warn when the port is nearly full. */
+  public void reportTo(MemoryBounds memory, String port) {
+    memory.watch(
+        "connections of the " + port + " port",
+        "limit the principal's connections with 'almadia quotas set --connections'",
+        shares::usage);
+  }
+
+  long connectionsMax() {
+    return connectionsMax;
   }
 
   /** The number of admitted connections that are open. */

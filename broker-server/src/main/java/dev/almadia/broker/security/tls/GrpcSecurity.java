@@ -2,12 +2,14 @@
 package dev.almadia.broker.security.tls;
 
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.MemoryBounds;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.netty.InternalNettyChannelCredentials;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -16,7 +18,14 @@ import java.util.function.Supplier;
  * thread.
  */
 public final class GrpcSecurity {
+  /** The heap that an idle connection takes. */
+  private static final int CONNECTION_BYTES = 12 << 10;
+
+  /** A few connections come from each broker. */
+  private static final int PEER_CONNECTIONS_MAX = 2_048;
+
   private final BrokerTls tls;
+  private final BooleanSupplier isEnforced;
   private final ConnectionLog publicLog;
   private final ConnectionLog internalLog;
   private final PeerChannelGuard peers;
@@ -24,6 +33,7 @@ public final class GrpcSecurity {
   /** Reads the policy only once there are connections. */
   public GrpcSecurity(BrokerTls tls, Supplier<PeerPolicy> policy, MeterRegistry meters) {
     this.tls = tls;
+    isEnforced = () -> policy.get().requiresTls();
     publicLog = new ConnectionLog("public", meters);
     internalLog = new ConnectionLog("internal", meters);
     peers = new PeerChannelGuard(policy, internalLog);
@@ -37,16 +47,18 @@ public final class GrpcSecurity {
   }
 
   /** Credentials for the public port, which may use so many file descriptors. */
-  public ServerCredentials publicPort(BrokerConfig.Limits limits, int files) {
+  public ServerCredentials publicPort(BrokerConfig config, int files, MemoryBounds memory) {
+    BrokerConfig.Limits limits = config.limits();
     ConnectionLimits connections =
         new ConnectionLimits(
             limits.maxConnections() == 0
-                ? ConnectionLimits.automatic(files)
+                ? ConnectionLimits.automatic(files, config.memory().heapBytes(), CONNECTION_BYTES)
                 : Math.min(limits.maxConnections(), files),
             limits.maxConnectionsPerAddress(),
             tls.isEnabled());
+    connections.reportTo(memory, "public");
     return InternalNettyServerCredentials.create(
-        new PortSecurity(tls, connections, publicLog, null));
+        new PortSecurity(tls, connections, publicLog, null, isEnforced));
   }
 
   /** Credentials for the internal port. The limits for clients never keep brokers apart. */
@@ -54,9 +66,10 @@ public final class GrpcSecurity {
     return InternalNettyServerCredentials.create(
         new PortSecurity(
             tls,
-            new ConnectionLimits(ConnectionLimits.automatic(files), 0, tls.isEnabled()),
+            new ConnectionLimits(Math.min(files, PEER_CONNECTIONS_MAX), 0, tls.isEnabled()),
             internalLog,
-            peers));
+            peers,
+            () -> false));
   }
 
   /** Credentials for channels to the internal ports of other brokers. */

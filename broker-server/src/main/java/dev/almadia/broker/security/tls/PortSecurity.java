@@ -17,6 +17,7 @@ import io.netty.util.AsciiString;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -34,13 +35,19 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
   private final BrokerTls tls;
   private final ConnectionLimits limits;
   private final ConnectionLog log;
+  private final BooleanSupplier needsCredentials;
   private final WrongClients wrongClients = new WrongClients(WrongClients.Protocol.GRPC);
 
   /** Null on the public port. */
   private final @Nullable PeerChannelGuard peers;
 
   PortSecurity(
-      BrokerTls tls, ConnectionLimits limits, ConnectionLog log, @Nullable PeerChannelGuard peers) {
+      BrokerTls tls,
+      ConnectionLimits limits,
+      ConnectionLog log,
+      @Nullable PeerChannelGuard peers,
+      BooleanSupplier needsCredentials) {
+    this.needsCredentials = needsCredentials;
     this.tls = tls;
     this.limits = limits;
     this.log = log;
@@ -56,6 +63,8 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
           BulkTransfer.useLargeBuffers(context.channel(), grpc);
           if (peers != null) {
             BulkTransfer.allowLargeFrames(context.channel(), grpc);
+          } else {
+            CallStream.track(grpc, limits);
           }
           accept(context, grpc);
           context.pipeline().remove(this);
@@ -108,7 +117,11 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
   }
 
   private void admit(Channel channel, Optional<SSLSession> session) throws SSLException {
-    limits.endHandshake(channel);
+    if (needsCredentials.getAsBoolean()) {
+      limits.endTlsHandshake(channel);
+    } else {
+      limits.endHandshake(channel);
+    }
     if (peers != null) {
       peers.admit(channel, session, true);
     }

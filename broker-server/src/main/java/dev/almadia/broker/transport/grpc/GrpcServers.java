@@ -98,6 +98,10 @@ public final class GrpcServers {
    */
   private static final long PEER_IDLE_MINUTES = 60;
 
+  /** What the public port serves. The services of the API are behind the gate already. */
+  public record PublicServices(
+      List<ServerServiceDefinition> api, HealthService health, MemoryGate gate) {}
+
   private final MeterRegistry meters;
   private final Function<String, Decision<Ok>> admission;
   private final int callsPerConnectionMax;
@@ -121,11 +125,7 @@ public final class GrpcServers {
    * @throws StartupException naming port and setting if it is in use
    */
   public Server startPublic(
-      Endpoint endpoint,
-      List<ServerServiceDefinition> services,
-      HealthService health,
-      ServerCredentials credentials,
-      GrpcLoops loops)
+      Endpoint endpoint, PublicServices services, ServerCredentials credentials, GrpcLoops loops)
       throws StartupException {
     NettyServerBuilder builder =
         loops
@@ -139,16 +139,14 @@ public final class GrpcServers {
             .keepAliveTimeout(SERVER_PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .maxRstFramesPerWindow(RESETS_MAX, RESETS_WINDOW_SECONDS)
             .addTransportFilter(new QuotaGate.Connections())
-            .addService(health.definition())
+            .addService(
+                ServerInterceptors.intercept(services.health().definition(), services.gate()))
             .fallbackHandlerRegistry(new UnknownMethods());
 
     interceptors(false).forEach(builder::intercept);
-    PartialMessages partial =
-        new PartialMessages(
-            Math.max(2L * PUBLIC_READ_BYTES_MAX, Runtime.getRuntime().maxMemory() / 4),
-            System::nanoTime);
+    PartialMessages partial = new PartialMessages(services.gate().memory(), System::nanoTime);
     builder.addStreamTracerFactory(partial).intercept(partial);
-    services.forEach(service -> builder.addService(limited(service)));
+    services.api().forEach(service -> builder.addService(limited(service)));
     return start(builder, endpoint, Setting.LISTEN);
   }
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.grpc;
 
-import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.security.tls.CallStream;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -13,18 +17,24 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory of all messages that have only partly arrived. gRPC collects each one whole,
- * and has no limit for their sum. Any thread.
+ * Counts in {@link Bound#REQUESTS} the bytes that gRPC has received and not yet delivered: partial
+ * messages, and those that wait, for example for a quota. gRPC has no limit for their sum. Any
+ * thread.
  *
- * <p>At the limit a call is refused. The oldest message goes first if it has stalled. Otherwise the
- * newest goes, so that the others can finish.
+ * <p>If bytes do not fit, a call of the largest user is refused. Its oldest message goes first if
+ * it has stalled. Otherwise the newest goes, so that the others can finish.
  */
 final class PartialMessages extends ServerStreamTracer.Factory implements ServerInterceptor {
   /** A call itself takes about as much, so small messages are not counted and take no lock. */
@@ -34,21 +44,36 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
 
   private static final Context.Key<Arrival> ARRIVAL = Context.key("almadia-arrival");
 
-  private final long bytesMax;
+  /** Bytes that nobody has asked for lie outside the heap, so they count as this fraction. */
+  private static final int WAITING_DIVISOR = 4;
+
+  private static final int MESSAGE_HEADER_BYTES = 5;
+
+  private final MemoryBounds memory;
+  private final FairShares shares;
   private final LongSupplier nanoTime;
 
-  // All under this object's lock. The map's keys rise with each message.
-  private final TreeMap<Long, Arrival> partial = new TreeMap<>();
-  private long heldBytes;
+  // Under this object's lock. Each principal has a map whose keys rise with each message.
+  private final Map<String, TreeMap<Long, Arrival>> partial = new HashMap<>();
   private long lastNumber;
 
-  PartialMessages(long bytesMax, LongSupplier nanoTime) {
-    this.bytesMax = bytesMax;
+  PartialMessages(MemoryBounds memory, LongSupplier nanoTime) {
+    this.memory = memory;
+    this.shares = memory.of(Bound.REQUESTS);
     this.nanoTime = nanoTime;
   }
 
-  synchronized long heldBytes() {
-    return heldBytes;
+  /**
+   * Lets the current call's bytes count for a principal. Returns its stream; null unless it came to
+   * the public port.
+   */
+  static @Nullable CallStream assign(String principal) {
+    Arrival arrival = ARRIVAL.get();
+    if (arrival == null) {
+      return null;
+    }
+    arrival.moveTo(principal);
+    return arrival.stream;
   }
 
   @Override
@@ -64,8 +89,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
     arrival.refuse =
         () ->
             refusable.refuse(
-                Statuses.toException(
-                    Errors.throttled("buffer for partly received messages", bytesMax)));
+                Statuses.toException(memory.throttled(Bound.REQUESTS, arrival.principal)));
     return refusable.guard(next.startCall(refusable, headers));
   }
 
@@ -74,18 +98,21 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
     if (arrival.isOver) {
       return List.of();
     }
-    if (arrival.countedBytes == 0) {
-      arrival.number = ++lastNumber;
-      arrival.startNanos = nanoTime.getAsLong();
-      partial.put(arrival.number, arrival);
+    if (bytes <= FREE_BYTES) {
+      release(arrival);
+      return List.of();
     }
-    heldBytes += bytes - arrival.countedBytes;
-    arrival.countedBytes = bytes;
+    enter(arrival);
     List<Arrival> refused = new ArrayList<>(0);
-    while (heldBytes > bytesMax) {
-      Arrival oldest = partial.firstEntry().getValue();
-      boolean isStalled = nanoTime.getAsLong() - oldest.startNanos >= STALLED_NANOS;
-      Arrival victim = isStalled ? oldest : partial.lastEntry().getValue();
+    while (!arrival.isRefused && !arrival.holding.trySet(bytes)) {
+      TreeMap<Long, Arrival> ofLargest =
+          Collections.max(
+                  partial.entrySet(), Comparator.comparingLong(one -> shares.heldBy(one.getKey())))
+              .getValue();
+      Arrival oldest = ofLargest.firstEntry().getValue();
+      boolean isStalled =
+          oldest.isRequested && nanoTime.getAsLong() - oldest.startNanos >= STALLED_NANOS;
+      Arrival victim = isStalled ? oldest : ofLargest.lastEntry().getValue();
       victim.isOver = true;
       victim.isRefused = true;
       release(victim);
@@ -94,23 +121,40 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
     return refused;
   }
 
-  private synchronized void release(Arrival arrival) {
-    partial.remove(arrival.number);
-    heldBytes -= arrival.countedBytes;
-    arrival.countedBytes = 0;
+  private void enter(Arrival arrival) {
+    if (arrival.number == 0) {
+      arrival.number = ++lastNumber;
+      partial
+          .computeIfAbsent(arrival.principal, absent -> new TreeMap<>())
+          .put(arrival.number, arrival);
+    }
   }
 
-  /** The current message of one call. */
-  private final class Arrival extends ServerStreamTracer {
-    /** The call's event loop only. */
-    private long bytes;
+  private synchronized void release(Arrival arrival) {
+    TreeMap<Long, Arrival> own = partial.get(arrival.principal);
+    if (own != null && own.remove(arrival.number) != null && own.isEmpty()) {
+      partial.remove(arrival.principal);
+    }
+    arrival.number = 0;
+    arrival.holding.set(0);
+  }
 
-    // These three are under the outer lock.
+  /** The undelivered bytes of one call. */
+  private final class Arrival extends ServerStreamTracer {
+    private final @Nullable CallStream stream = CallStream.attach(this::onData);
+    private final FairShares.Holding holding = shares.open(FairShares.NOBODY);
+
+    // The call's event loop only: the bytes of the requested message, and those behind it.
+    private long bytes;
+    private long waitingBytes;
+
+    /** Under the outer lock; 0 while nothing is counted. */
     private long number;
-    private long countedBytes;
-    private long startNanos;
 
     // Other calls read and write these.
+    private volatile String principal = FairShares.NOBODY;
+    private volatile long startNanos;
+    private volatile boolean isRequested;
     private volatile boolean isCounted;
     private volatile boolean isOver;
     private volatile boolean isRefused;
@@ -123,19 +167,55 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
 
     @Override
     public void inboundWireSize(long more) {
-      bytes += more;
-      if (bytes > FREE_BYTES) {
-        isCounted = true;
-        count(this, bytes).forEach(refused -> refused.refuse.run());
+      if (bytes <= FREE_BYTES && bytes + more > FREE_BYTES) {
+        startNanos = nanoTime.getAsLong();
+        isRequested = true;
       }
+      bytes += more;
+      waitingBytes -= more;
+      recount();
     }
 
     @Override
     public void inboundMessageRead(int sequence, long wireBytes, long plainBytes) {
-      if (bytes > FREE_BYTES) {
-        release(this);
-      }
       bytes = 0;
+      waitingBytes -= MESSAGE_HEADER_BYTES;
+      isRequested = false;
+      recount();
+    }
+
+    private void onData(int more) {
+      waitingBytes += more;
+      if (waitingBytes > FREE_BYTES) {
+        recount();
+      }
+    }
+
+    private void recount() {
+      long total = bytes + Math.max(0, waitingBytes) / WAITING_DIVISOR;
+      if (isCounted || total > FREE_BYTES) {
+        isCounted = true;
+        count(this, total).forEach(refused -> refused.refuse.run());
+      }
+    }
+
+    private void moveTo(String next) {
+      if (next.equals(principal)) {
+        return;
+      }
+      synchronized (PartialMessages.this) {
+        long countedBytes = holding.amount();
+        release(this);
+        principal = next;
+        holding.moveTo(next);
+        if (countedBytes > 0) {
+          // The access gate has not started the handler yet, so it can still refuse the call.
+          if (!holding.trySet(countedBytes)) {
+            throw new BrokerException(memory.throttled(Bound.REQUESTS, next));
+          }
+          enter(this);
+        }
+      }
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.almadia.broker.security.quota.Pace;
 import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.DeadLetter;
+import dev.almadia.v1.SchemaServiceGrpc;
 import dev.almadia.v1.StoredBatch;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -103,8 +104,8 @@ public final class QuotaGate implements ServerInterceptor {
   }
 
   /**
-   * Whether a method's responses count against the rate of reads: they have records, which are not
-   * the request's own.
+   * Whether a method's responses count against the rate of reads: they have records. The registry
+   * returns only its own rows, and the records of the request.
    */
   public static boolean isRead(MethodDescriptor<?, ?> method) {
     return READS.computeIfAbsent(
@@ -112,7 +113,7 @@ public final class QuotaGate implements ServerInterceptor {
         name ->
             method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
                 && hasRecords(schema.getMethodDescriptor().getOutputType(), new HashSet<>())
-                && !hasRecords(schema.getMethodDescriptor().getInputType(), new HashSet<>()));
+                && !SchemaServiceGrpc.SERVICE_NAME.equals(method.getServiceName()));
   }
 
   private static boolean hasRecords(Descriptor type, Set<Descriptor> seen) {

@@ -244,4 +244,14 @@ class ByteBudgetTest {
                     1 << 20,
                     () -> taken.add(String.valueOf(i))));
   }
+
+  @Test
+  void forwardedWritesOfOnePrincipalLeaveRoomForOthers() {
+    while (budget.tryTake(new ByteBudget.Forwarded("ann"), 5)) {
+      taken.add("ann");
+    }
+
+    assertThat(taken).hasSize(15);
+    assertThat(budget.tryTake(new ByteBudget.Forwarded("bob"), 10)).isTrue();
+  }
 }

@@ -56,4 +56,18 @@ class ConnectionLimitsTest {
     connect(limits, "a");
     assertThat(closed).containsOnlyKeys(channels.get(1));
   }
+
+  @Test
+  void onePrincipalCannotKeepAnotherFromConnecting() {
+    ConnectionLimits limits = new ConnectionLimits(8, 0, true);
+    for (int i = 0; i < 20; i++) {
+      Channel channel = connect(limits, "a");
+      limits.endTlsHandshake(channel);
+      assertThat(limits.tryClaim(channel, "ann")).isEqualTo(i < 7);
+    }
+
+    Channel ofBob = connect(limits, "a");
+    assertThat(limits.tryClaim(ofBob, "bob")).isTrue();
+    assertThat(closed).hasSize(13).doesNotContainKey(ofBob);
+  }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.ConfigException;
 import dev.almadia.broker.config.ConfigLoader;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.server.FreePorts;
 import dev.almadia.net.BulkTransfer;
@@ -167,7 +168,7 @@ class GrpcSecurityTest {
     Server server =
         serve(
             security(ca.requestBroker(1).write())
-                .publicPort(config("max-client-connections", 3).limits(), 1000));
+                .publicPort(config("max-client-connections", 3), 1000, MemoryBounds.detached()));
     for (ChannelCredentials client : List.of(PLAIN, ca.anonymous(), ca.client("billing"))) {
       assertThat(call(connect(server, client))).isEqualTo("OK");
     }
