@@ -186,26 +186,30 @@ class Run:
     def full(self, row: Row) -> Iterator[None]:
         """Fills a row's bound, and keeps it full."""
         with contextlib.ExitStack() as stack, ThreadPoolExecutor(row.threads) as pool:
-            dropped = self.dropped()
+            dropped, limit = self.dropped(), row.count or row.bound
             if row.bound == PEERS:
                 self.cluster.pause(STOPPED)
                 stack.callback(self.cluster.resume, STOPPED)
             for maker in row.makers:
-                ends = list(pool.map(lambda _: self.until_full(row, lambda: self.make(self.heavy, maker)), range(row.threads)))
-                print(f"    {ends[0]}")
+                end, *_ = list(pool.map(lambda _: self.until_full(row, lambda: self.make(self.heavy, maker)), range(row.threads)))
+                print(f"    {end}")
             demand(row.bound != PEERS or self.dropped() > dropped, "the send queue was never full")
             if row.stick:
                 stuck = stack.enter_context(contextlib.closing(Stuck(self.heavy, row.stick)))
-                print(f"    {self.until_full(row, stuck.grow)}")
+                end = self.until_full(row, stuck.grow)
+                print(f"    {end}")
                 stack.enter_context(repeating(stuck.keep_up, 0.3))
+            # Beside other rows, another full limit may have refused first.
+            if row.warns and (limit in end or end == row.back_pressure):
+                wait_until(lambda: self.is_named(limit), f"health names key:heavy for {limit}", 30)
+            self.sample()
             yield
 
     def check(self, rows: Sequence[Row]) -> None:
-        for limit in {row.count or row.bound for row in rows if row.warns}:
-            wait_until(lambda: self.is_named(limit), f"health names key:heavy for {limit}", 30)
-        self.sample()
+        """A team that is refused at one bound cannot replace what ends at another, so the use may be below its peak."""
+        used = self.memory("used")
         for bound in sorted(self.driven & self.limits.keys()):
-            print(f"    {bound}: {self.peaks[bound] / 2**20:.1f} of {self.limits[bound] >> 20} MiB")
+            print(f"    {bound}: {used[bound] / 2**20:.1f} of {self.limits[bound] >> 20} MiB, peak {self.peaks[bound] / 2**20:.1f}")
             demand(0 < self.peaks[bound] <= self.limits[bound] + EXCESS_BYTES_MAX, f"{bound} is unused or exceeded")
         for row in rows:
             for maker in row.makers:
