@@ -110,8 +110,15 @@ final class ResponseMemory {
      */
     boolean tryHold(long readBytes) {
       synchronized (ResponseMemory.this) {
-        boolean fits = holding.trySet(readBytes);
-        hold(fits ? readBytes : 0);
+        // Converted records lie beside the arrays that they were read into.
+        long heapBytes = readBytes + leases.stream().mapToLong(Lease::bytes).sum();
+        boolean fits = holding.trySet(heapBytes) || readBytes == 0;
+        if (fits) {
+          count(readBytes);
+        } else {
+          hold(0);
+          releaseLeases();
+        }
         readyNanos = nanoTime.getAsLong();
         return fits;
       }
@@ -120,8 +127,7 @@ final class ResponseMemory {
     /** The response has left or was dropped, so its arrays go back to the pool. */
     void release() {
       synchronized (ResponseMemory.this) {
-        leases.forEach(Lease::release);
-        leases = List.of();
+        releaseLeases();
         long tookNanos = nanoTime.getAsLong() - readyNanos;
         if (ownBytes > 0) {
           paceBytes =
@@ -133,10 +139,19 @@ final class ResponseMemory {
       }
     }
 
+    private void releaseLeases() {
+      leases.forEach(Lease::release);
+      leases = List.of();
+    }
+
     private void hold(long bytes) {
+      count(bytes);
+      holding.set(bytes);
+    }
+
+    private void count(long bytes) {
       heldBytes += bytes - ownBytes;
       ownBytes = bytes;
-      holding.set(bytes);
     }
   }
 }

@@ -146,7 +146,9 @@ final class Exchange implements RequestContext {
    */
   boolean tryHoldResponse() {
     int bytes = responseBytes - PortMemory.FREE_BYTES;
-    return bytes <= 0 || (bytes < connection.responses().limit() && responseMemory.trySet(bytes));
+    return bytes <= 0
+        || (bytes < connection.responses().limit()
+            && responseMemory.trySet(Math.max(bytes, responseMemory.amount())));
   }
 
   @Override

@@ -24,7 +24,7 @@ public record PortLimits(
     int idleTicksMax) {
 
   /** The heap that an idle connection takes. */
-  private static final int CONNECTION_BYTES = 3 << 10;
+  private static final int CONNECTION_BYTES = 6 << 10;
 
   /** Ten minutes, as in Kafka. Its clients close idle connections after nine. */
   private static final int IDLE_SECONDS = 600;
@@ -33,7 +33,8 @@ public record PortLimits(
   public static PortLimits of(BrokerConfig config, MemoryBounds memory) {
     long heapBytes = config.memory().heapBytes();
     return new PortLimits(
-        ConnectionLimits.automatic(FileBudget.of(config).kafkaPort(), heapBytes, CONNECTION_BYTES),
+        ConnectionLimits.automatic(
+            FileBudget.of(config).kafkaPort(), heapBytes / 8, CONNECTION_BYTES),
         config.limits().maxConnectionsPerAddress(),
         memory,
         // A request must leave most of the heap to the broker.

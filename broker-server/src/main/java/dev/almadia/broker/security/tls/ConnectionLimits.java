@@ -22,9 +22,6 @@ public final class ConnectionLimits {
   /** An unfinished TLS handshake holds memory for a peer that has proved nothing. */
   static final int HANDSHAKES_MAX = 2_048;
 
-  /** The connections of a port may take the heap divided by this. */
-  private static final int HEAP_DIVISOR = 16;
-
   private final long connectionsMax;
   private final int perAddressMax;
   private final int handshakesMax;
@@ -53,9 +50,9 @@ public final class ConnectionLimits {
     this.perAddressMax = perAddressMax == 0 ? Integer.MAX_VALUE : perAddressMax;
   }
 
-  /** Returns as many connections as the heap and this share of the file descriptors allow. */
+  /** Returns as many connections as these shares of the heap and of the file descriptors allow. */
   public static int automatic(int files, long heapBytes, int bytesEach) {
-    return (int) Math.min(files, heapBytes / HEAP_DIVISOR / bytesEach);
+    return (int) Math.min(files, heapBytes / bytesEach);
   }
 
   /**

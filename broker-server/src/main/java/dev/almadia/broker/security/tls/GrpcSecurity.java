@@ -52,7 +52,8 @@ public final class GrpcSecurity {
     ConnectionLimits connections =
         new ConnectionLimits(
             limits.maxConnections() == 0
-                ? ConnectionLimits.automatic(files, config.memory().heapBytes(), CONNECTION_BYTES)
+                ? ConnectionLimits.automatic(
+                    files, config.memory().heapBytes() / 16, CONNECTION_BYTES)
                 : Math.min(limits.maxConnections(), files),
             limits.maxConnectionsPerAddress(),
             tls.isEnabled());
