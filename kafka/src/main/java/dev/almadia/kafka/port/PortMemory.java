@@ -19,6 +19,11 @@ final class PortMemory {
   /** A connection may always hold this much, so heartbeats and small writes never wait. */
   static final int FREE_BYTES = 8 << 10;
 
+  /**
+   * A small memory is full earlier, to leave room for the first request and for reads under way.
+   */
+  private static final int FINISH_BYTES = 20 << 20;
+
   private final FairShares requests;
 
   /** The callbacks that resume queued connections, by principal. Guarded by this. */
@@ -29,7 +34,9 @@ final class PortMemory {
   }
 
   boolean isFull(String principal) {
-    return requests.spare(principal) <= 0;
+    return requests.spare(principal) <= 0
+        || (requests.room(principal) < FINISH_BYTES
+            && requests.heldBy(principal) >= LargeRequests.BYTES_MIN);
   }
 
   /** Whether reads that were already under way have exceeded the principal's share. */
