@@ -110,7 +110,7 @@ storage:
   # Of the claims.
   annotations: {}
 
-# The heap gets two fifths of the memory limit, at most 2 GiB. There is no CPU limit, because throttling delays heartbeats.
+# The heap gets two fifths of the memory limit, at most 3 GiB. There is no CPU limit, because throttling delays heartbeats.
 resources:
   requests:
     cpu: "1"

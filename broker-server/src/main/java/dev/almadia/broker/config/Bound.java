@@ -3,42 +3,43 @@ package dev.almadia.broker.config;
 
 /**
  * The parts of the heap that clients can fill. Each has a setting, whose default {@code auto} is a
- * percentage of what the settings with a fixed default leave of the heap.
+ * percentage of half the heap. The other half is for the settings with a fixed default, for
+ * replicas and connections, and for the garbage collector.
  */
 public enum Bound {
   GROUPS(
       Setting.GROUP_MEMORY_BYTES,
-      12,
+      10,
       16,
       "consumer groups and their offsets",
       "delete unused groups with 'almadia groups delete'"),
   PRODUCERS(
       Setting.PRODUCER_MEMORY_BYTES,
-      14,
+      12,
       16,
       "producers and record ids",
       "use fewer producer names, or a shorter dedup.window"),
   TRANSACTIONS(
       Setting.TRANSACTION_MEMORY_BYTES,
-      6,
+      5,
       8,
       "transactions and transactional ids",
       "end open transactions, use shorter timeouts and fewer transactional ids"),
   JOBS(
       Setting.JOB_MEMORY_BYTES,
-      10,
+      12,
       16,
       "unfinished and delayed jobs",
       "finish jobs, or delete unused queues with 'almadia queues delete'"),
   METADATA(
       Setting.METADATA_MEMORY_BYTES,
-      4,
+      3,
       16,
       "definitions of topics and queues",
       "delete unused topics, labels or queues"),
   CALLS(
       Setting.CALL_MEMORY_BYTES,
-      8,
+      11,
       16,
       "open calls, streams and sessions",
       "limit the principal's calls with 'almadia quotas set --calls'"),
@@ -50,30 +51,24 @@ public enum Bound {
       "limit the principal's writes with 'almadia quotas set --in'"),
   RESPONSES(
       Setting.RESPONSE_MEMORY_BYTES,
-      14,
+      13,
       32,
       "responses that clients have not read",
       "limit the principal's reads with 'almadia quotas set --out'"),
   PEERS(
       Setting.PEER_MEMORY_BYTES,
-      6,
+      5,
       32,
       "the send queues to all other brokers",
       "check the network between the brokers"),
   CACHES(
       Setting.CACHE_MEMORY_BYTES,
-      10,
+      13,
       16,
       "parsed schemas, segment indexes and read buffers",
       "retry later"),
 
   SCHEMAS(Setting.SCHEMA_MEMORY_BYTES, 0, 0, "schemas", "delete unused versions permanently");
-
-  /**
-   * The defaults of schemas, uncommitted writes, the tail cache and the object cache, and 64 MiB
-   * for an idle broker.
-   */
-  private static final long FIXED_BYTES = (128L + 64 + 16 + 64 + 64) << 20;
 
   private final Setting setting;
   private final int percent;
@@ -116,8 +111,7 @@ public enum Bound {
     if (this == SCHEMAS) {
       return memory.schemaBytes();
     }
-    // A fifth of the heap stays free for the garbage collector.
-    long divided = Math.max(memory.heapBytes() / 5 * 4 - FIXED_BYTES, memory.heapBytes() / 3);
+    long divided = memory.heapBytes() / 2;
     return memory
         .bounds()
         .getOrDefault(setting.key(), Math.max(leastMib, (divided >> 20) * percent / 100) << 20);

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -32,6 +33,7 @@ public final class MemoryBounds {
   public record Watched(String content, String remedy, Supplier<FairShares.Usage> usage) {}
 
   private final int brokerId;
+  private volatile LongSupplier cachedBytes = () -> 0;
   private volatile List<Watched> watched = List.of();
   private final Map<Bound, FairShares> shares = new EnumMap<>(Bound.class);
 
@@ -64,6 +66,19 @@ public final class MemoryBounds {
 
   public List<Watched> watched() {
     return watched;
+  }
+
+  /**
+   * Counts a cache in {@link Bound#CACHES}. It refuses nobody, so only the metric asks for its
+   * size.
+   */
+  public synchronized void countCache(LongSupplier bytes) {
+    LongSupplier others = cachedBytes;
+    cachedBytes = () -> others.getAsLong() + bytes.getAsLong();
+  }
+
+  public long usedBytes(Bound bound) {
+    return bound == Bound.CACHES ? cachedBytes.getAsLong() : of(bound).used();
   }
 
   /** Replaces what is known of the other brokers. */

@@ -22,6 +22,7 @@ public final class SchemaServices implements AutoCloseable {
     this.broker = broker;
     this.log = log;
     this.cache = new ParsedSchemas(CacheSize.PARSED_SCHEMAS.bytes(broker.memory()));
+    broker.memory().countCache(cache::heapBytes);
     // One thread of the pool stays free for reads.
     this.turns =
         new TopicTurns(

@@ -96,7 +96,7 @@ final class BrokerMeters {
   static void register(MeterRegistry meters, MemoryBounds memory) {
     for (Bound bound : Bound.values()) {
       String name = bound.setting().key();
-      Metric.MEMORY_USED_BYTES.read(meters, memory.of(bound), FairShares::used, name);
+      Metric.MEMORY_USED_BYTES.read(meters, memory, all -> all.usedBytes(bound), name);
       Metric.MEMORY_LIMIT_BYTES.read(meters, memory.of(bound), FairShares::limit, name);
     }
   }

@@ -13,25 +13,41 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MemoryBoundsTest {
+  private static final long IDLE_BYTES = 64 << 20;
+
   private static long defaultOf(Setting setting) {
     return Long.parseLong(setting.defaultValue().replace("MiB", "")) << 20;
   }
 
-  /**
-   * What Java reports for the launcher's heaps with 2, 2.5 and 5 GiB of memory, and a large heap.
-   */
-  @ParameterizedTest
-  @ValueSource(longs = {742, 947, 1_971, 16_000})
-  void allDefaultsTogetherLeaveAFifthOfTheHeapFree(long heapMib) {
+  private static long settingsBytes(long heapBytes) {
     BrokerConfig.Memory memory =
         new BrokerConfig.Memory(
-            0, 0, 0, 0, 0, defaultOf(Setting.SCHEMA_MEMORY_BYTES), heapMib << 20, Map.of());
-    long bounds = Stream.of(Bound.values()).mapToLong(bound -> bound.limit(memory)).sum();
-    long fixed =
-        Stream.of(Setting.INFLIGHT_BYTES, Setting.TAIL_CACHE_BYTES, Setting.OBJECT_CACHE_BYTES)
+            0, 0, 0, 0, 0, defaultOf(Setting.SCHEMA_MEMORY_BYTES), heapBytes, Map.of());
+    long memberBytes = Bound.GROUPS.limit(memory) / 2;
+    return memberBytes
+        + Stream.of(Bound.values()).mapToLong(bound -> bound.limit(memory)).sum()
+        + Stream.of(Setting.INFLIGHT_BYTES, Setting.TAIL_CACHE_BYTES, Setting.OBJECT_CACHE_BYTES)
             .mapToLong(MemoryBoundsTest::defaultOf)
             .sum();
-    assertThat(bounds + fixed).isLessThanOrEqualTo(memory.heapBytes() * 4 / 5);
+  }
+
+  /** Java reports these sizes for the launcher's heaps with 2 and 2.5 GiB of memory. */
+  @ParameterizedTest
+  @ValueSource(longs = {742, 947})
+  void allMemorySettingsFitASmallHeap(long heapMib) {
+    assertThat(settingsBytes(heapMib << 20) + IDLE_BYTES).isLessThan(heapMib << 20);
+  }
+
+  @Test
+  void everyRowOfTheTableOfBoundsFitsTheDefaultHeapAtOnce() {
+    long heapBytes = 2_995L << 20;
+    long replicaBytes = 10_000 * 11_000;
+    long connectionBytes = heapBytes / 16 + 10_000 * (6 << 10);
+    // One Kafka request and one decoded record of the largest size, and the waiting schema work.
+    long largestBytes = (100L + 150 + 64) << 20;
+    assertThat(
+            settingsBytes(heapBytes) + IDLE_BYTES + replicaBytes + connectionBytes + largestBytes)
+        .isLessThan(heapBytes * 9 / 10);
   }
 
   @Test

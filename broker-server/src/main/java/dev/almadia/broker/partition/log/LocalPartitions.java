@@ -66,6 +66,7 @@ public final class LocalPartitions {
     this.limits = limits;
     pressure = new MemoryPressure(broker);
     arrays = new ArrayPool(CacheSize.READ_ARRAYS.bytes(broker.memory()));
+    broker.memory().countCache(arrays::freeBytes);
     meters = new ProduceMeters(broker.meters());
     filterLane =
         new ReadPool(broker.brokerId(), task -> broker.readPool().executor().execute(task))

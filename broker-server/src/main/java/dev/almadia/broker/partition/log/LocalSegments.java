@@ -46,6 +46,9 @@ public final class LocalSegments {
       BrokerContext broker, SegmentFiles files, SegmentLimits limits, Bucket bucket) {
     MeterRegistry meters = broker.meters();
     this.cache = newCache(CacheSize.INDEXES_AND_KEYS.bytes(broker.memory()));
+    broker
+        .memory()
+        .countCache(() -> cache.asMap().values().stream().mapToLong(Cached::memoryBytes).sum());
     this.bucket = bucket;
     this.ranges = new RangeCache(broker, bucket, Math.max(CHUNK_BYTES_MIN, limits.blockBytes()));
     this.lostObjects = Metric.OBJECTS_LOST.counter(meters);

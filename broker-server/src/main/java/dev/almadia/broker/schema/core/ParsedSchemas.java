@@ -125,4 +125,8 @@ public final class ParsedSchemas {
   private static long weightOf(Cached cached) {
     return cached.parsed().weight() + 32L * cached.references().size();
   }
+
+  public synchronized long heapBytes() {
+    return bytes;
+  }
 }
