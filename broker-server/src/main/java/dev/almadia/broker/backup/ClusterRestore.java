@@ -392,6 +392,12 @@ public final class ClusterRestore {
                         .change(commandOf(reset, image).setGroup(saved.getGroup()).build(), null)
                         .thenApply(
                             result -> {
+                              if (result.getFailure().getReason().equals("GROUP_LIMIT")) {
+                                throw new BrokerException(
+                                    Statuses.errorOf(result.getFailure())
+                                        .withAdvice(
+                                            "then repeat the restore, which adds the missing offsets"));
+                              }
                               for (OffsetResult one : result.getOffsetsList()) {
                                 if (one.hasFailure()) {
                                   throw new BrokerException(Statuses.errorOf(one.getFailure()));

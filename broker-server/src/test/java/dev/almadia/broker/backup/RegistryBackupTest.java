@@ -5,6 +5,8 @@ import static dev.almadia.broker.Waits.HANG;
 import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.server.BrokerClusterTest;
@@ -142,6 +144,39 @@ class RegistryBackupTest {
           .doesNotContain("schemas:", "problems:");
       assertThat(List.of(register("int"), register("long"), register("string")))
           .containsExactly(1, 2, 3);
+    }
+  }
+
+  @Test
+  void aRestoreFailsWhileOffsetsHaveNoRoom() throws Exception {
+    try (TestCluster old = start("old", 1)) {
+      clusterId = old.runningBroker(1).image().clusterId();
+      succeed(
+          "CreateTopic",
+          "topic { topic: 't' partitions: 1 config { tiering: TIERING_ON tiering_lag_ms: 1000 } }");
+      succeed("CommitOffsets", "group: 'g' offsets { source { topic: 't' } note: 'saved' }");
+      BrokerClusterTest.produce(channel, "t", 0, "v");
+      await()
+          .ignoreExceptions()
+          .until(
+              () ->
+                  SavedCluster.read(store(), "", clusterId, 1, null)
+                          .catalog(store())
+                          .getGroupsCount()
+                      == 1);
+    }
+    try (TestCluster fresh = start("new", 1)) {
+      String source = "cluster_id: '" + clusterId + "'";
+      FairShares groups = fresh.runningBroker(1).memory().of(Bound.GROUPS);
+      groups.add("other", groups.limit());
+      assertThat(call("RestoreCluster", source))
+          .startsWith("GROUP_LIMIT")
+          .contains("group-memory-bytes");
+
+      groups.release("other", groups.limit());
+
+      succeed("RestoreCluster", source);
+      assertThat(call("GetCommittedOffsets", "group: 'g'")).contains("saved");
     }
   }
 
