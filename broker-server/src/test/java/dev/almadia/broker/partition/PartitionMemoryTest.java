@@ -20,6 +20,7 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.LongPredicate;
@@ -78,6 +79,23 @@ class PartitionMemoryTest {
     awaitHeld(Bound.PRODUCERS, bytes -> bytes > 800_000);
     ok(small, "OpenProducer", "topic: 'other' producer_id: 'newer'");
     ok(cluster.channel(1), "DeleteTopic", "topic: 'names'");
+    awaitHeld(Bound.PRODUCERS, bytes -> bytes == 0);
+  }
+
+  @Test
+  void shortLivedProducersDisplaceTheOldestSilentOnes() {
+    create("runs", PARTITIONS, "");
+    IntFunction<String> opening = i -> "topic: 'runs' producer_id: '~%0100d'".formatted(i);
+
+    // The bound holds 150 of them. A burst may be refused until the next eviction.
+    IntStream.range(0, 160)
+        .forEach(
+            i ->
+                await()
+                    .pollDelay(Duration.ZERO)
+                    .untilAsserted(() -> ok(large, "OpenProducer", opening.apply(i))));
+
+    ok(cluster.channel(1), "DeleteTopic", "topic: 'runs'");
     awaitHeld(Bound.PRODUCERS, bytes -> bytes == 0);
   }
 

@@ -59,6 +59,11 @@ public final class PartitionMemory {
   /** A partition with fewer outcomes refuses no commit and no abort. */
   private static final int FREE_OUTCOME_BYTES = 32 * Outcomes.OUTCOME_BYTES;
 
+  /** A displaced producer cannot learn the outcome of a resend, so a recent writer stays. */
+  private static final long SILENT_MS = TimeUnit.MINUTES.toMillis(1);
+
+  private static final int TRANSIENTS_KEPT_MIN = 16;
+
   private static final int ENTRY_BYTES = 1024;
 
   /** The heap that an entry would add. */
@@ -79,6 +84,9 @@ public final class PartitionMemory {
 
   // Both threads set it; a lost update only moves the next eviction.
   private volatile long pauseNanos;
+
+  // The limit of transient producers while a refusal is near; otherwise 0. Both threads set it.
+  private volatile int transientsKept;
 
   // The count of openings at the last mark, and at the one before, which is at least IDLE_MS old.
   private long markNanos;
@@ -142,6 +150,9 @@ public final class PartitionMemory {
     if (room.isRefused()) {
       return refuse(Bound.TRANSACTIONS, room.error());
     }
+    if (growth.producerBytes() > 0) {
+      pauseNanos = PAUSE_NANOS_MIN;
+    }
     FairShares.Holding ofProducers = producers.reserve(writer, producerBytes);
     FairShares.Holding ofTransactions = transactions.reserve(writer, growth.transactionBytes());
     return Decision.accept(
@@ -181,6 +192,9 @@ public final class PartitionMemory {
   /** Proposes what is due. The timer thread calls it for leaders and followers. */
   public void turn(GroupView view) {
     TopicImage topic = followTopic();
+    if (transientsKept > 0 && !(view.leads() && isNearRefusal())) {
+      transientsKept = 0;
+    }
     if (!view.leads()) {
       producers.clearVotes();
       transactions.clearVotes();
@@ -210,6 +224,14 @@ public final class PartitionMemory {
     return isShortOfTransactions()
         || (producers.bytes() > 0
             && (shared.pressure.isShort(Bound.PRODUCERS) || producers.lacksRoomFor(IDLE_PERCENT)));
+  }
+
+  /** Among many equal owners, each has room for its own percents until the bound is almost full. */
+  private boolean isNearRefusal() {
+    FairShares shares = broker.memory().of(Bound.PRODUCERS);
+    return producers.lacksRoomFor(RESENDS_PERCENT)
+        || (shares.used() > shares.limit() / 8 * 7
+            && shared.pressure.isAmongLargest(Bound.PRODUCERS, producers.owner()));
   }
 
   /** Whether the partition should give up what it keeps of ended transactions. Any thread. */
@@ -253,8 +275,10 @@ public final class PartitionMemory {
       eviction.addAllProducerIds(
           machine.producers().idle(broker.agingMillis(IDLE_MS) - IDLE_MS, oldOpenings));
     }
-    if (producers.lacksRoomFor(RESENDS_PERCENT) && machine.producers().hasSpareRuns()) {
-      eviction.setRunsKept(PartitionProducers.RUNS_RESERVED);
+    if (isNearRefusal()) {
+      eviction
+          .addAllProducerIds(displaced(machine.producers()))
+          .setRunsKept(machine.producers().hasSpareRuns() ? PartitionProducers.RUNS_RESERVED : 0);
     }
     if (isShortOfTransactions()) {
       Outcomes outcomes = machine.staged().outcomes();
@@ -268,6 +292,20 @@ public final class PartitionMemory {
     return isEmpty
         ? PartitionControl.newBuilder()
         : PartitionControl.newBuilder().setEviction(eviction);
+  }
+
+  /**
+   * Each short-lived client leaves a transient producer in all partitions. Near a refusal, new ones
+   * displace the oldest, as in a full table. An eighth goes at once, which makes room until the
+   * next turn.
+   */
+  private List<String> displaced(PartitionProducers known) {
+    int kept = transientsKept;
+    if (kept == 0) {
+      kept = Math.max(TRANSIENTS_KEPT_MIN, known.transientCount() / 8 * 7);
+      transientsKept = kept;
+    }
+    return known.displaced(kept, broker.agingMillis(SILENT_MS) - SILENT_MS);
   }
 
   /** Proposes one entry at a time, unless it is empty. A later turn repeats one that fails. */

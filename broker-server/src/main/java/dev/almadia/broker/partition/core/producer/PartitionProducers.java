@@ -263,6 +263,21 @@ public final class PartitionProducers {
         .toList();
   }
 
+  public int transientCount() {
+    return table.transientIds().size();
+  }
+
+  /**
+   * The transient producers before the newest {@code kept} that have stored nothing after this
+   * time.
+   */
+  public List<String> displaced(int kept, long untilMs) {
+    return table.transientIds().stream()
+        .limit(Math.max(0, transientCount() - kept))
+        .filter(id -> applied(id).lastAppendMs() <= untilMs && !pendingStates.containsKey(id))
+        .toList();
+  }
+
   /** Whether a producer has more runs or spans than {@link #RUNS_RESERVED}. */
   public boolean hasSpareRuns() {
     return table.hasSpareRuns();

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
@@ -210,6 +211,11 @@ final class ProducerTable {
     return Stream.concat(
         silent.stream().limit(Math.max(0, silent.size() - recentOpenings)),
         kafka.keySet().stream().filter(isIdle));
+  }
+
+  /** The least recently used comes first. */
+  Set<String> transientIds() {
+    return transients.keySet();
   }
 
   boolean hasSpareRuns() {

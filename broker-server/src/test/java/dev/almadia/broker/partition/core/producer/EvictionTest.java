@@ -35,6 +35,16 @@ class EvictionTest {
   }
 
   @Test
+  void onlyOldSilentTransientProducersAreDisplaced() {
+    List.of("named", "kafka:1", "~old", "~pending").forEach(id -> write(id, 10));
+    write("~recent", 11);
+    List.of("~unused", "~newest").forEach(id -> producers.applyOpening(1, id, 1, 1));
+    producers.appended(stamp("~pending"), 99, 12);
+
+    assertThat(producers.displaced(1, 10)).containsExactly("~old", "~unused");
+  }
+
+  @Test
   void aCheckpointKeepsTheOwnersAndThatProducersWereEvicted() {
     List<String> all = List.of("named", "~a", "kafka:7");
     all.forEach(id -> write(id, 1));
