@@ -227,7 +227,8 @@ public final class CoordinatorCapacities {
         // New groups stop earlier, so that existing ones can join again.
         case MEMBER_BYTES ->
             checkShare(resource, owner, amount + (growth.group().isEmpty() ? has / 12 : 0));
-        case TRANSACTION_BYTES -> checkTransactions(owner, amount);
+        // New ids stay for days. They stop earlier, so that existing ones can still write.
+        case TRANSACTION_BYTES -> checkTransactions(owner, amount + has / 12);
         // Callers without credentials reach the frozen limit, which the state machine checks.
         case GROUPS, PRODUCERS, IDS, ID_NAME_BYTES, MARKERS, RANGES, OUTCOMES ->
             checkShare(resource, owner, owner.isEmpty() ? 0 : amount)

@@ -207,7 +207,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
             : table.outcomes().leaderTimeMs(now.sinceEpochMs(), broker.nanoTime());
     if (deadlineMs <= timeMs
         || table.hasOverdueOutcomes(timeMs - FORGET_MS)
-        || (isShort && table.outcomes().hasDeadlineUpTo(timeMs - FORGET_MS))) {
+        || (isShort && table.hasEvictable(timeMs - FORGET_MS))) {
       Async.detach(
           append(
               coordinator,

@@ -149,9 +149,10 @@ public final class Admission {
     return owner.isEmpty() || owner.equals(principal);
   }
 
+  /** Before the feature, nothing could make room, so only the frozen limits apply. */
   private Decision<Ok> evictOrReserve(Growth growth, Supplier<List<?>> idle) {
     entry.setEvicts(hasOwners && capacity.isShort(growth) && !idle.get().isEmpty());
-    return entry.getEvicts() ? Decision.ok() : reserve(growth);
+    return !hasOwners || entry.getEvicts() ? Decision.ok() : reserve(growth);
   }
 
   private Decision<Ok> reserve(Growth growth) {

@@ -106,6 +106,7 @@ public final class TransactionTable {
   private GroupResult dispatch(Entry entry, GroupCommand command, ConsumerGroupTable groups) {
     if (command.getEvicts() && command.hasClose()) {
       outcomes.advance(command.getClose().getTimeMs(), 0);
+      kafka.ids().surplus(command.getClose().getTimeMs()).forEach(kafka.ids()::evict);
     } else if (command.getEvicts() && !command.hasKafkaTransaction()) {
       idleProducers(command.getTimeMs(), owner -> Admission.mayEvict(command.getOwner(), owner))
           .stream()
@@ -335,6 +336,11 @@ public final class TransactionTable {
   /** Whether moving the log's time to this one would free room that commits may be waiting for. */
   public boolean hasOverdueOutcomes(long timeMs) {
     return outcomeUsage.isOverdue(timeMs);
+  }
+
+  /** Whether a close that evicts would free anything at this time. */
+  public boolean hasEvictable(long timeMs) {
+    return outcomes.hasDeadlineUpTo(timeMs) || !kafka.ids().surplus(timeMs).isEmpty();
   }
 
   public Outcomes outcomes() {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.Capacity.Resource;
+import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.TransactionalIdRecord;
 import java.nio.charset.StandardCharsets;
@@ -69,8 +70,20 @@ final class TransactionalIds {
    * The idle ids that a principal's new id may replace; none if they would not make enough room.
    */
   List<String> replacedBy(String name, String principal, long nowMs) {
+    return idle(bytesOf(name), principal, nowMs);
+  }
+
+  /**
+   * The next idle ids of nobody that go when room is short. An earlier release may have stored more
+   * than the bound.
+   */
+  List<String> surplus(long nowMs) {
+    return idle(FrozenLimits.SURPLUS_ID_BYTES, FairShares.NOBODY, nowMs);
+  }
+
+  private List<String> idle(int wantedBytes, String principal, long nowMs) {
     List<String> replaced = new ArrayList<>();
-    int missingBytes = bytesOf(name);
+    int missingBytes = wantedBytes;
     for (Map<String, TransactionalIdRecord> kind : List.of(casual, regular)) {
       for (TransactionalIdRecord id : kind.values()) {
         if (missingBytes <= 0

@@ -191,6 +191,29 @@ class AdmissionTest {
   }
 
   @Test
+  void newIdsLeaveRoomForTheWritesOfExistingOnes() {
+    fill(n -> passes("ads", init("run-" + n)));
+
+    assertThat(memory.of(Bound.TRANSACTIONS).admits("ads", 50_000)).isTrue();
+  }
+
+  @Test
+  void idsPassTheBoundBeforeTheFeatureAndTheIdleOnesGoAfterIt() {
+    hasOwners = false;
+    assertThat(IntStream.range(0, 5_000)).allMatch(n -> passes("", init("run-" + n)));
+    hasOwners = true;
+    assertThat(machine.transactions().hasEvictable(nowMs)).isFalse();
+    nowMs += FrozenLimits.CASUAL_ID_IDLE_MS;
+    assertThat(machine.transactions().hasEvictable(nowMs)).isTrue();
+
+    var close = GroupCommand.newBuilder().setClose(CloseTransactions.newBuilder().setTimeMs(nowMs));
+    fill(n -> machine.isShortOfOutcomes() && passes("", close));
+
+    assertThat(memory.of(Bound.TRANSACTIONS).admits("topic orders", 50_000)).isTrue();
+    assertThat(machine.transactions().kafka().ids().find("run-4999")).isNotNull();
+  }
+
+  @Test
   void outcomesCountForTheirPrincipalUntilTheirDeadlines() {
     fill(n -> passes("ads", decide(n)));
     assertThat(passes("ads", decide(0)) && passes("shop", decide(-1))).isTrue();

@@ -96,6 +96,11 @@ public final class FrozenLimits {
    */
   public static final long CASUAL_ID_IDLE_MS = 900_000;
 
+  /**
+   * When room is short, one entry forgets idle transactional ids whose names have so many bytes.
+   */
+  public static final int SURPLUS_ID_BYTES = 4_096;
+
   /** Most partitions and coordinators of one Kafka transaction. */
   public static final int PARTICIPANTS_MAX = 10_000;
 
