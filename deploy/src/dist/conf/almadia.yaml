@@ -168,6 +168,18 @@ initial-brokers: 1=127.0.0.1:9401
 # Limit on all registered schemas. Each broker holds them in its Java heap.
 # schema-memory-bytes: 128MiB
 
+# Limits on what clients can make a broker hold in its heap. With auto, they divide half of the heap; see docs/memory.md.
+# group-memory-bytes: auto
+# producer-memory-bytes: auto
+# transaction-memory-bytes: auto
+# job-memory-bytes: auto
+# metadata-memory-bytes: auto
+# call-memory-bytes: auto
+# request-memory-bytes: auto
+# response-memory-bytes: auto
+# peer-memory-bytes: auto
+# cache-memory-bytes: auto
+
 # --- Threads --------------------------------------------------------------------------------------------------------------
 
 # Threads that run Raft groups; 0 means half of the processors.

@@ -8,13 +8,14 @@ import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.RetryBudget;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Runs the check of a batch on a suitable thread. Fast checks run on the calling thread. Large
  * compressed batches go to the read pool, whose size bounds the memory used for inflating.
  */
 final class BatchChecker<T> {
-  private final ReadPool pool;
+  private final Supplier<ReadPool> pool;
   private final BatchRouter.Request request;
   private final Function<ProducedBatch, T> step;
 
@@ -23,7 +24,8 @@ final class BatchChecker<T> {
    *
    * @param step works on the checked batch, on the same thread; it may inflate it
    */
-  BatchChecker(ReadPool pool, BatchRouter.Request request, Function<ProducedBatch, T> step) {
+  BatchChecker(
+      Supplier<ReadPool> pool, BatchRouter.Request request, Function<ProducedBatch, T> step) {
     this.pool = pool;
     this.request = request;
     this.step = step;
@@ -40,7 +42,7 @@ final class BatchChecker<T> {
       return;
     }
     Async.whenDone(
-        pool.supply(this::check, budget), next, error -> next.accept(Decision.refuse(error)));
+        pool.get().supply(this::check, budget), next, error -> next.accept(Decision.refuse(error)));
   }
 
   private Decision<T> check() {

@@ -295,7 +295,7 @@ public final class BatchRouter {
       CallContext call,
       Function<ProducedBatch, T> step,
       Consumer<Decision<T>> next) {
-    new BatchChecker<>(broker.readPool().of(call.caller()), request, step)
+    new BatchChecker<>(() -> broker.readPool().of(call.caller()), request, step)
         .run(leaders.budget(call.deadline()), next);
   }
 
