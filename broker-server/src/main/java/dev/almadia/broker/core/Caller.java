@@ -57,6 +57,10 @@ public record Caller(
     return new Caller(kind, principal, groups, credentialId, expireTimeMs, name, host, kafkaApi);
   }
 
+  public Caller withoutExpiry() {
+    return new Caller(kind, principal, groups, credentialId, NEVER, subject, host, kafkaApi);
+  }
+
   /** The same caller at an IP address. No ACL applies without credentials, so those need none. */
   public Caller at(String address) {
     return kind == Kind.ANONYMOUS

@@ -2,7 +2,6 @@
 package dev.almadia.broker.queue;
 
 import dev.almadia.broker.config.MemoryBounds;
-import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.QueueGroup;
@@ -24,7 +23,7 @@ public interface KafkaQueueCalls {
    * Creates a missing group with these settings. If the group exists and follows subscriptions, it
    * gets the topics that it lacks. The topics must exist. A new group counts for the member.
    */
-  CompletableFuture<QueueGroup> subscribe(CreateQueueGroupRequest request, Caller member);
+  CompletableFuture<QueueGroup> subscribe(CreateQueueGroupRequest request, CallContext member);
 
   /** The bounds in which the members of share groups count. */
   MemoryBounds memory();

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
+import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.routing.Async;
@@ -192,10 +194,16 @@ final class LetterRedrive {
   private void requireRights(List<DeadLetter> letters) {
     Stream<String> sources =
         letters.stream().filter(this::mayHaveOriginal).map(DeadLetter::getTopic).distinct();
-    parts
-        .rights()
-        .requireRedrive(
-            call, log.group(), Stream.concat(Stream.of(log.topic().name()), sources).toList());
+    try {
+      parts
+          .rights()
+          .requireRedrive(
+              call, log.group(), Stream.concat(Stream.of(log.topic().name()), sources).toList());
+    } catch (BrokerException e) {
+      throw answer.getRedriven() + answer.getSkipped() == 0
+          ? e
+          : new BrokerException(e.error().with(Failures.OUTCOME, "UNKNOWN"));
+    }
   }
 
   /** Offsets of one partition, of which all letters are known. */

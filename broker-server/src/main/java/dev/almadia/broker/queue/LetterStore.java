@@ -20,6 +20,7 @@ import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Cleanup;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.codec.text.LetterHeaders;
 import dev.almadia.codec.text.RedriveCursor;
@@ -177,7 +178,8 @@ final class LetterStore {
   }
 
   private CompletableFuture<Ok> commit(GroupCommand command, int tries) {
-    return Async.decided(groups.change(command, null))
+    // This thread may be in the context of a call that has lost its right since it reopened jobs.
+    return Async.decided(CallRights.within(Context.ROOT, () -> groups.change(command, null)))
         .thenCompose(
             told -> {
               if (told.isRefused()) {

@@ -291,8 +291,9 @@ final class QueueAdmin {
   }
 
   /** As {@link KafkaQueueCalls#subscribe}. */
-  CompletableFuture<QueueGroup> subscribe(CreateQueueGroupRequest request, Caller member) {
-    CallContext call = CallContext.detached(QueueRights.brokerFor(member), Context.ROOT);
+  CompletableFuture<QueueGroup> subscribe(CreateQueueGroupRequest request, CallContext member) {
+    CallContext call =
+        CallContext.detached(QueueRights.brokerFor(member.caller()), member.context().fork());
     StoredQueueGroup known = broker.image().queueGroups().get(request.getGroup());
     if (known == null) {
       // Members that join at once race to create the group.

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.queue.QueueSums;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -75,7 +76,7 @@ final class QueueReports {
         .forEach(topic -> described.addQueuesBuilder().setTopic(topic));
     String target = group.getConfig().getDeadLetterTopic();
     if (!target.isEmpty() && !seesTopic.test(target)) {
-      described.getConfigBuilder().setDeadLetterTopic(QueueRights.HIDDEN);
+      described.getConfigBuilder().setDeadLetterTopic(TopicNames.HIDDEN);
     }
     return described;
   }
@@ -141,7 +142,7 @@ final class QueueReports {
             (done, counts) -> {
               for (int i = 0; i < groups.size(); i++) {
                 for (QueueInfo.Builder info : groups.get(i).getQueuesBuilderList()) {
-                  if (groups.get(i).getConfig().getDeadLetterTopic().equals(QueueRights.HIDDEN)) {
+                  if (groups.get(i).getConfig().getDeadLetterTopic().equals(TopicNames.HIDDEN)) {
                     hideTarget(info.getStatsBuilder());
                     info.getPartitionsBuilderList().stream()
                         .filter(QueuePartition.Builder::hasStats)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
-import static dev.almadia.v1.Permission.PERMISSION_GROUP_MANAGE;
 import static dev.almadia.v1.Permission.PERMISSION_GROUP_USE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_WRITE;
@@ -13,9 +12,11 @@ import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.access.Actions;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.AccessControl.Origin;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.internal.v1.StoredCaller;
@@ -32,8 +33,6 @@ import java.util.List;
  * topic. Each dead letter needs the writer's present rights, but not its credentials.
  */
 record QueueRights(BrokerContext broker) {
-  /** Stands for a topic that the caller may not describe. No topic has this name. */
-  static final String HIDDEN = "(hidden)";
 
   private static final Origin DEAD_LETTER = new Origin(null, "queue/WriteDeadLetter");
 
@@ -120,8 +119,7 @@ record QueueRights(BrokerContext broker) {
     AccessControl access = broker.access();
     Caller caller = call.caller();
     Origin origin = call.origin(QueueServiceGrpc.getRedriveDeadLettersMethod());
-    access.checkCaller(caller, true, origin).require();
-    access.check(caller, PERMISSION_GROUP_MANAGE, group, origin).require();
+    CallRights.check(call.context()).require();
     topics.forEach(topic -> check(caller, PERMISSION_TOPIC_READ, topic, origin).require());
     // The marks belong to the queue group, so they need no grant of their own. A deny still wins.
     String marks = RedriveCursor.readerOf(group);
@@ -131,7 +129,7 @@ record QueueRights(BrokerContext broker) {
   }
 
   Decision<Ok> check(Caller caller, Permission permission, String topic, Origin origin) {
-    String shown = broker.access().visibleTo(caller).seesTopic(topic) ? topic : HIDDEN;
+    String shown = broker.access().visibleTo(caller).seesTopic(topic) ? topic : TopicNames.HIDDEN;
     return broker.access().check(caller, permission, topic, shown, origin);
   }
 

@@ -99,7 +99,8 @@ public final class QueueServices implements KafkaQueueCalls {
   }
 
   @Override
-  public CompletableFuture<QueueGroup> subscribe(CreateQueueGroupRequest request, Caller member) {
+  public CompletableFuture<QueueGroup> subscribe(
+      CreateQueueGroupRequest request, CallContext member) {
     return admin.subscribe(request, member);
   }
 

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.QueueErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.internal.v1.StoredQueue;
 import dev.almadia.internal.v1.StoredQueueGroup;
@@ -100,7 +101,7 @@ final class QueueShares {
     Predicate<StoredQueueGroup> reads = group -> QueueImage.queueOf(group, topic) != null;
     String where =
         " on topic '"
-            + (broker.access().visibleTo(client).seesTopic(topic) ? topic : QueueRights.HIDDEN)
+            + (broker.access().visibleTo(client).seesTopic(topic) ? topic : TopicNames.HIDDEN)
             + "'";
     check(
         next,

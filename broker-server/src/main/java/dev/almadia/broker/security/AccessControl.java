@@ -259,13 +259,6 @@ public final class AccessControl {
     };
   }
 
-  /** Checks that the caller uses TLS and that its credentials are still valid. */
-  public Decision<Ok> checkCaller(Caller caller, boolean isEncrypted, Origin origin) {
-    return isOff()
-        ? Decision.ok()
-        : enforce(verifyCaller(Decision.accept(caller), isEncrypted), caller, origin);
-  }
-
   /**
    * Authenticates and checks a caller. Fails only while security is enforced; otherwise bad
    * credentials count as none.

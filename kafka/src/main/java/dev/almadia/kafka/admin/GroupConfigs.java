@@ -11,10 +11,13 @@ import dev.almadia.broker.coordinator.core.kafka.ConsumerConfigs;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.metadata.core.access.Actions;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.LongNames;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.queue.KafkaQueueCalls;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.ConsumerGroupConfig;
 import dev.almadia.internal.v1.GroupRecord;
@@ -62,7 +65,7 @@ record GroupConfigs(
 
   CompletableFuture<List<ConfigRow>> describe(RequestContext context, String group) {
     require(context, PERMISSION_GROUP_DESCRIBE, group);
-    return rowsOf(group);
+    return rowsOf(context, group);
   }
 
   /** The groups that have a config set. */
@@ -89,7 +92,7 @@ record GroupConfigs(
     return row.source() == ConfigSource.GROUP_CONFIG;
   }
 
-  private CompletableFuture<List<ConfigRow>> rowsOf(String group) {
+  private CompletableFuture<List<ConfigRow>> rowsOf(RequestContext context, String group) {
     return calls
         .describe(group)
         .thenApply(
@@ -109,10 +112,18 @@ record GroupConfigs(
                           config.hasSessionTimeoutMs(),
                           "A member is removed after this much silence."));
               if (cluster.uses(Feature.QUEUES)) {
-                rows.addAll(ShareConfigs.describe(queueConfigOf(group)));
+                rows.addAll(ShareConfigs.describe(shownTo(context, queueConfigOf(group))));
               }
               return rows.stream().map(GroupConfigs::withFallback).toList();
             });
+  }
+
+  private static QueueConfig shownTo(RequestContext context, QueueConfig config) {
+    String target = config.getDeadLetterTopic();
+    return target.isEmpty()
+            || context.shows(Actions.of(Permission.PERMISSION_TOPIC_DESCRIBE), target)
+        ? config
+        : config.toBuilder().setDeadLetterTopic(TopicNames.HIDDEN).build();
   }
 
   /** Kafka has a broker config for the default of each number. */
@@ -161,7 +172,7 @@ record GroupConfigs(
     if (!replaces && !validateOnly) {
       return apply(context, group, all, false);
     }
-    return rowsOf(group)
+    return rowsOf(context, group)
         .thenComposeAsync(
             rows -> {
               for (ConfigRow row : rows) {
@@ -268,13 +279,13 @@ record GroupConfigs(
 
   private CompletableFuture<?> changeConsumers(
       RequestContext context, String group, ConsumerGroupConfig change) {
-    return calls
-        .send(
-            KafkaGroupRequest.newBuilder()
-                .setGroup(group)
-                .setPrincipal(context.caller().principal())
-                .setConfigure(change)
-                .build())
+    var request =
+        KafkaGroupRequest.newBuilder()
+            .setGroup(group)
+            .setPrincipal(context.caller().principal())
+            .setConfigure(change)
+            .build();
+    return CallRights.within(context.call().context(), () -> calls.send(request))
         .thenAccept(
             response -> {
               Errors error = Errors.forCode((short) response.getError());

@@ -158,12 +158,12 @@ final class ShareSettlements {
             });
   }
 
-  /** Outlasts the connection. */
+  /** Outlasts the connection, but not the caller's rights. */
   private CompletableFuture<ApiError> sendAllOrNone(String topic, List<Settlement> all) {
     var request =
         SettleRequest.newBuilder().setGroup(session.group()).setTopic(topic).addAllSettlements(all);
     return queues
-        .settleAllOrNone(request.build(), context.call().in(Context.ROOT))
+        .settleAllOrNone(request.build(), context.call().in(context.call().context().fork()))
         .thenApply(
             answer ->
                 answer.getResultsList().stream()

@@ -218,7 +218,7 @@ final class ShareGroups {
             .filter(topic -> !hasTopic(name, topic) && context.allows(PERMISSION_TOPIC_READ, topic))
             .toList();
     return queues
-        .subscribe(creation(name, added), context.caller())
+        .subscribe(creation(name, added), context.call())
         .thenApplyAsync(
             group -> {
               QueueConfig config = group.getConfig();

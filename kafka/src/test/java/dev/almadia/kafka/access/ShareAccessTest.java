@@ -35,6 +35,7 @@ import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DeleteShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
@@ -267,6 +268,29 @@ class ShareAccessTest {
     denyRead("GROUP");
 
     assertThat(client.isClosedByBroker()).isTrue();
+  }
+
+  @Test
+  void configsNameOnlyADeadLetterTopicThatTheCallerSees() throws IOException {
+    admin("CreateQueueGroup", "group: '$' config {dead_letter_topic: 'dead'}");
+    grant(AccessRole.ACCESS_ROLE_READER);
+    var request = new DescribeConfigsRequestData();
+    request
+        .resources()
+        .add(
+            new DescribeConfigsRequestData.DescribeConfigsResource()
+                .setResourceType(ConfigResource.Type.GROUP.id())
+                .setResourceName(name)
+                .setConfigurationKeys(null));
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(client.call(request).toString())
+                    .contains("'(hidden)'")
+                    .doesNotContain("'dead'"));
+    grant(AccessRole.ACCESS_ROLE_READER, "dead");
+    assertThat(client.call(request).toString()).contains("'dead'");
   }
 
   private void denyRead(String type) {

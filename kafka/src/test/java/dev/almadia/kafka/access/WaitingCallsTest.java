@@ -190,6 +190,39 @@ class WaitingCallsTest {
     assertThat(admin("ListQueueGroups", "")).doesNotContain(".new");
   }
 
+  @Test
+  void aRevokedRedriveMarksTheLettersThatItHasRedriven() throws Exception {
+    grant();
+    admin(
+        "CreateTopic",
+        "topic {topic: '$' partitions: 2} assignments {broker_ids: 1} assignments {broker_ids: 3}");
+    admin("CreateTopic", "topic {topic: '$.dead' partitions: 1} assignments {broker_ids: 1}");
+    admin("CommitOffsets", "group: '$' offsets {source {topic: '$'}}");
+    cluster.awaitSettled();
+    admin("CreateQueueGroup", "group: '$.q' topics: '$' config {dead_letter_topic: '$.dead'}");
+    for (int partition = 0; partition < 2; partition++) {
+      admin("Produce", "topic: '$' partition: " + partition + BATCH);
+      String lease = field("lease", admin("Receive", QUEUE + "max_wait_ms: 30000"));
+      admin("Settle", QUEUE + "settlements {lease: '" + lease + "' action: SETTLE_ACTION_REJECT}");
+    }
+    await().until(() -> deadLetters() == 2);
+    cluster.stop(3);
+    TextCall redrive = begin(connect(1), "RedriveDeadLetters", "group: '$.q' all: true");
+    assertThat(admin("Receive", QUEUE + "partitions: 0 max_wait_ms: 30000")).contains("later");
+
+    revoke();
+    String end = redrive.first();
+    cluster.start(3);
+    cluster.awaitSettled();
+
+    assertThat(end).doesNotContain("NOT_APPLIED");
+    assertThat(deadLetters()).isOne();
+  }
+
+  private int deadLetters() {
+    return admin("ListDeadLetters", "group: '$.q'").split("dead_letters \\{", -1).length - 1;
+  }
+
   private void create(int brokerId) {
     grant();
     admin(

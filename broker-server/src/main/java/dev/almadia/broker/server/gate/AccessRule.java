@@ -148,6 +148,11 @@ record AccessRule(Descriptors.MethodDescriptor method, List<Clause> clauses) {
         .anyMatch(field -> field.getName().contains("wait"));
   }
 
+  /** Whether the call only reads, or waits for jobs. Its client can repeat it without harm. */
+  boolean isRepeatable() {
+    return isReadOnly() || (isLongPoll() && !isManagement());
+  }
+
   /** Whether the RPC manages something, as opposed to using it. Such calls are audited. */
   boolean isManagement() {
     return !isReadOnly()

@@ -57,7 +57,10 @@ final class GuardedUnaryCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   private void run(@Nullable Message received, Listener<Q> handler, Context context) {
-    Decision<Ok> verdict = revocable.admit(permit.caller(), () -> permit.check(received));
+    // A change that began with valid credentials is finished, because its client may not repeat it.
+    Permit later = permit.rule().isRepeatable() ? permit : permit.withoutExpiry();
+    Decision<Ok> verdict =
+        revocable.admit(later.caller(), () -> (request == null ? permit : later).check(received));
     if (verdict.isRefused()) {
       Permit.refuse(revocable, verdict.error());
       return;

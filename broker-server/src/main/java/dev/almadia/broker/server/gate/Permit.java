@@ -71,6 +71,11 @@ record Permit(
     return new Permit(broker, rule, origin, identity, true);
   }
 
+  /** A copy whose credentials end only if they are deleted or refused. */
+  Permit withoutExpiry() {
+    return new Permit(broker, rule, origin, identity.map(Caller::withoutExpiry), isEncrypted);
+  }
+
   /** Audits an allowed call if it manages something. Such requests hold no records. */
   void auditIfChange(Message request, Status status, Metadata trailers, CallRights rights) {
     if ((access().isOff() && !rule.isAboutAccess()) || !isChange(request)) {

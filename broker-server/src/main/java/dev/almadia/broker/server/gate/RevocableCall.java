@@ -54,7 +54,19 @@ final class RevocableCall<Q, R> extends SimpleForwardingServerCall<Q, R> impleme
 
   @Override
   public Decision<Ok> check() {
-    return rights.check();
+    Decision<Ok> verdict = rights.check();
+    return verdict.isRefused() ? Decision.refuse(midway(verdict.error())) : verdict;
+  }
+
+  private BrokerError midway(BrokerError refusal) {
+    if (rule.isManagement()) {
+      // Such a call can have several steps, and the earlier ones stay applied.
+      return refusal.with(Failures.OUTCOME, "UNKNOWN");
+    }
+    // The client may have newer credentials by now. If not, its next call gets a final refusal.
+    return rule.isRepeatable() && Failures.codeOf(refusal) == Status.Code.UNAUTHENTICATED.value()
+        ? refusal.with(Failures.RETRY_CLASS, "BACKOFF")
+        : refusal;
   }
 
   /** Ends the call if it is refused, and its handler has had its time. */

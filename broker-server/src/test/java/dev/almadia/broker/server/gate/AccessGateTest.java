@@ -8,6 +8,7 @@ import com.google.protobuf.Message;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.security.TestAccess;
@@ -292,6 +293,30 @@ class AccessGateTest {
     access.time.advance(1_000);
 
     assertThat(waiting.end).isEqualTo("CREDENTIALS_EXPIRED");
+    assertThat(Retryable.is(CallRights.check(waiting.context).error())).isTrue();
+  }
+
+  @Test
+  void aChangeOutlastsItsCredentialsButNotItsRight() {
+    access.change(ENFORCE);
+    Caller expiring =
+        new Caller(ANN.kind(), ANN.principal(), List.of(), "", access.time.runtime.nowMs() + 500);
+    var begun =
+        new Wire<>(TopicServiceGrpc.getDeleteTopicMethod(), expiring, gate::forClients)
+            .send("topic: 't'")
+            .halfClose();
+    var late =
+        new Wire<>(TopicServiceGrpc.getDeleteTopicMethod(), expiring, gate::forClients)
+            .send("topic: 't'");
+
+    access.time.advance(1_000);
+
+    assertThat(late.halfClose().end).isEqualTo("CREDENTIALS_EXPIRED");
+    assertThat(CallRights.check(begun.context).isRefused()).isFalse();
+    access.change(REVOKE);
+    assertThat(CallRights.check(begun.context).error().metadata())
+        .containsEntry("permission", "TOPIC_MANAGE")
+        .containsEntry("outcome", "UNKNOWN");
   }
 
   @Test

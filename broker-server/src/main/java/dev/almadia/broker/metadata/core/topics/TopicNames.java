@@ -15,6 +15,9 @@ import java.util.function.Predicate;
 
 /** Names of topics, and the errors about them. */
 public final class TopicNames {
+  /** Stands for a topic that the caller may not describe. No topic has this name. */
+  public static final String HIDDEN = "(hidden)";
+
   /** Longest name, in characters; as in Kafka. See {@link LongNames} for older clusters. */
   public static final int CHARS_MAX = 249;
 
