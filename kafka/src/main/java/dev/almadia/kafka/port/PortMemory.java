@@ -24,6 +24,9 @@ final class PortMemory {
    */
   private static final int FINISH_BYTES = 20 << 20;
 
+  /** The margin is half of what a full share leaves free. */
+  private static final int MARGIN_DIVISOR = 16;
+
   private final FairShares requests;
 
   /** The callbacks that resume queued connections, by principal. Guarded by this. */
@@ -39,9 +42,12 @@ final class PortMemory {
             && requests.heldBy(principal) >= LargeRequests.BYTES_MIN);
   }
 
-  /** Whether reads that were already under way have exceeded the principal's share. */
+  /**
+   * Whether reads that were already under way have exceeded the principal's share. Its calls on
+   * other ports may fill that share, so a margin lets its connections wait instead of being closed.
+   */
   boolean isOverdrawn(String principal) {
-    return requests.room(principal) < 0;
+    return requests.room(principal) < -requests.limit() / MARGIN_DIVISOR;
   }
 
   /** Queues a connection unless it is queued already, and returns whether it is the first. */
