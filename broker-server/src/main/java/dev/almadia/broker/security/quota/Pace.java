@@ -16,6 +16,7 @@ public final class Pace {
   // All below: under this object's lock.
   private double mark;
   private long reserved;
+  private long chargedAmount;
   private @Nullable Future<?> timer;
   private boolean isWaiting;
   private boolean isClosed;
@@ -42,6 +43,7 @@ public final class Pace {
 
   /** Charges a message that was read or sent. The call's next one waits for it. */
   public synchronized void charge(long amount) {
+    chargedAmount += amount;
     double behind = bucket.charge(amount - reserved);
     // A waiting stream keeps its place when it sends a heartbeat; otherwise it could wait forever.
     if (!isWaiting) {
@@ -51,6 +53,17 @@ public final class Pace {
       bucket.learn(Math.max(1, amount));
       reserved = 0;
     }
+  }
+
+  /** The sum of all charges. */
+  public synchronized long chargedAmount() {
+    return chargedAmount;
+  }
+
+  /** Takes back what was charged since {@link #chargedAmount} returned this sum. */
+  public synchronized void refundTo(long earlierAmount) {
+    mark = bucket.charge(earlierAmount - chargedAmount);
+    chargedAmount = earlierAmount;
   }
 
   /** The time until the call may go on; 0 if it may now. */

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.security.quota.Pace;
 import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.broker.transport.grpc.QuotaGate;
 import io.grpc.Attributes;
@@ -122,6 +123,11 @@ final class Exchange implements Executor {
   void chargeTo(Quotas.Usage admitted) {
     usage = admitted;
     context.addListener(ended -> admitted.close(), Runnable::run);
+  }
+
+  /** The rate of writes; empty if no quota applies. */
+  Optional<Pace> writePace() {
+    return Optional.ofNullable(usage).map(admitted -> admitted.in);
   }
 
   Attributes attributes() {

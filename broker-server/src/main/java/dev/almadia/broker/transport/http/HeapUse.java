@@ -19,6 +19,12 @@ final class HeapUse implements AutoCloseable {
   /** Enough for the largest body, unless it consists of tiny headers. */
   private static final long ALWAYS_ALLOWED_BYTES = 128 << 20;
 
+  /**
+   * So much of a step's peak is not counted, because only the few workers run steps. A record of 1
+   * MiB in JSON then fits into the eighth that the largest user leaves free.
+   */
+  private static final long FREE_PEAK_BYTES = 8 << 20;
+
   private final Capacity capacity;
   private final Bound bound;
   private final FairShares shares;
@@ -72,7 +78,8 @@ final class HeapUse implements AutoCloseable {
                   + bound.setting().key())
           .withStatus(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
     }
-    long more = Math.min(Math.max(kept, peak), shares.limit() / 4 * 3) - countedBytes;
+    long countedPeak = peak - Math.min(FREE_PEAK_BYTES, shares.limit() / 4);
+    long more = Math.min(Math.max(kept, countedPeak), shares.limit() / 4 * 3) - countedBytes;
     if (more != 0) {
       // The first requests of several principals must leave room for small ones too.
       long spareBytes = (countedBytes + more) / 16;

@@ -7,6 +7,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.CodedOutputStream;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
+import dev.almadia.broker.security.quota.Pace;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.ErrorReason;
@@ -24,6 +25,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,11 @@ import org.jspecify.annotations.Nullable;
 final class RecordWrite {
   /** Approximate memory for one record's objects and result. */
   static final int RESULT_BYTES = 200;
+
+  /** A body that is partly stored waits for room, because its sender cannot safely repeat it. */
+  private static final int RETRIES_MAX = 50;
+
+  private static final long RETRY_MS = 100;
 
   private static final String NOT_APPLIED = "{\"outcome\":\"NOT_APPLIED\"}";
   private static final String UNKNOWN = "{\"outcome\":\"UNKNOWN\"}";
@@ -56,6 +63,10 @@ final class RecordWrite {
   private final List<String> results = new ArrayList<>();
 
   private int storedCount;
+  private int retries;
+
+  /** What the quota had charged before the current call. */
+  private long chargedBytes;
 
   /** Where the broker has put records without key and partition. The rest follow them, in order. */
   private @Nullable Integer chosenPartition;
@@ -95,6 +106,7 @@ final class RecordWrite {
     if (partition != null) {
       request.setPartition(partition);
     }
+    chargedBytes = exchange.writePace().map(Pace::chargedAmount).orElse(0L);
     HttpCall.unary(
         exchange,
         produce,
@@ -113,6 +125,19 @@ final class RecordWrite {
     if (error == null || !Statuses.isNotApplied(error)) {
       batch.indexes().forEach(index -> results.set(index, UNKNOWN));
     }
+    if (error != null
+        && error.reason() == ErrorReason.ERROR_REASON_THROTTLED
+        && Statuses.isNotApplied(error)
+        && storedCount > 0
+        && retries++ < RETRIES_MAX) {
+      putBack(List.of(batch));
+      var unused =
+          exchange
+              .connection()
+              .timers()
+              .schedule(() -> exchange.execute(this::sendNext), RETRY_MS, TimeUnit.MILLISECONDS);
+      return;
+    }
     if (error == null || error.reason() != ErrorReason.ERROR_REASON_BATCH_TOO_LARGE) {
       fail(failure);
       return;
@@ -128,7 +153,7 @@ final class RecordWrite {
             .orElseThrow();
     List<Batch> parts = split(batch, limit);
     if (bytesOf(largest) <= limit && parts.size() > 1) {
-      Lists.reverse(parts).forEach(unsent::addFirst);
+      putBack(parts);
       sendNext();
     } else {
       HttpFailure cause = isMany ? tooLarge(largest, limit, error) : failure;
@@ -137,6 +162,12 @@ final class RecordWrite {
               ? cause.withStatus(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE)
               : cause);
     }
+  }
+
+  /** Queues the records of a refused call again. They count once against the quota. */
+  private void putBack(List<Batch> parts) {
+    exchange.writePace().ifPresent(pace -> pace.refundTo(chargedBytes));
+    Lists.reverse(parts).forEach(unsent::addFirst);
   }
 
   private HttpFailure tooLarge(int index, long limit, BrokerError refusal) {

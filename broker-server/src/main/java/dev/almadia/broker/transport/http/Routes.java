@@ -7,7 +7,9 @@ import dev.almadia.broker.transport.grpc.GrpcServers;
 import io.grpc.ServerServiceDefinition;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,9 @@ final class Routes {
   // Only workers build them; event loops read the first without the lock.
   private volatile @Nullable Rpcs rpcs;
   private @Nullable ConsoleFiles console;
+
+  /** The admissions that a stop must answer. */
+  private final Map<Exchange, CompletableFuture<?>> waiting = new ConcurrentHashMap<>();
 
   // Set by the thread that stops the broker.
   private volatile @Nullable BrokerError refusal;
@@ -85,9 +90,22 @@ final class Routes {
     }
     return new Route(
         isCall
-            ? security.admitCall(exchange).thenCompose(known -> awaitQuota(exchange))
+            ? untilStop(
+                exchange, security.admitCall(exchange).thenCompose(known -> awaitQuota(exchange)))
             : HttpSecurity.ADMITTED,
         () -> start(exchange, handler));
+  }
+
+  private CompletableFuture<?> untilStop(Exchange exchange, CompletableFuture<?> admission) {
+    if (!admission.isDone()) {
+      waiting.put(exchange, admission);
+      exchange.context().addListener(ended -> waiting.keySet().remove(exchange), Runnable::run);
+      BrokerError error = refusal;
+      if (error != null) {
+        admission.completeExceptionally(HttpFailure.of(error));
+      }
+    }
+    return admission;
   }
 
   private CompletableFuture<?> awaitQuota(Exchange exchange) {
@@ -141,6 +159,7 @@ final class Routes {
 
   void refuseCalls(BrokerError error) {
     refusal = error;
+    waiting.values().forEach(admission -> admission.completeExceptionally(HttpFailure.of(error)));
   }
 
   private synchronized Rpcs rpcs() {

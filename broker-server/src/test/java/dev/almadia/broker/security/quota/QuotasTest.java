@@ -62,6 +62,22 @@ class QuotasTest {
   }
 
   @Test
+  void aBodyThatIsSentAgainInPartsCountsOnce() {
+    quota.setInBytesPerSecond(1_000);
+    Pace body = begin("a").in;
+    body.reserve(5_000);
+    body.charge(1_000);
+    long before = body.chargedAmount();
+    body.charge(4_000);
+
+    body.refundTo(before);
+    body.charge(2_000);
+    body.charge(2_000);
+
+    assertThat(begin("a").in.waitMs()).isEqualTo(4_000);
+  }
+
+  @Test
   void aCancelledCallCostsNothingAndHurriesNobody() {
     quota.setRequestsPerSecond(1);
     Pace waiting = begin("a").requests;

@@ -312,7 +312,7 @@ class HttpFrontTest {
 
     assertThat(port.call(FETCH, "{\"maxBytes\":100000}", JSON).status()).isEqualTo(200);
     port.memory.of(Bound.RESPONSES).add("key:other", 500_000);
-    assertThat(port.call(FETCH, "{\"maxBytes\":150000}", JSON).status()).isEqualTo(429);
+    assertThat(port.call(FETCH, "{\"maxBytes\":210000}", JSON).status()).isEqualTo(429);
   }
 
   @Test

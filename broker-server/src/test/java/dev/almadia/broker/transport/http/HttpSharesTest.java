@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.codec.Codecs;
 import dev.almadia.v1.Codec;
@@ -59,13 +60,7 @@ class HttpSharesTest {
     assertServed(ads);
 
     RawHttp waiting = port.connect().request(PRODUCE, SILENT, JSON, ads);
-    await()
-        .until(
-            () ->
-                Metric.QUOTA_DELAY
-                        .counter(port.time.runtime.meters(), "", "requests_per_second")
-                        .count()
-                    > 0);
+    awaitQuotaDelay();
     assertServed(shop);
     await().until(() -> port.front.isIdle() && port.memory.of(Bound.REQUESTS).used() == 0);
 
@@ -82,12 +77,50 @@ class HttpSharesTest {
   }
 
   @Test
+  void aStopAnswersRequestsThatWaitForTheirQuota() throws Exception {
+    port.quotas.put("key:ads", PrincipalQuota.newBuilder().setRequestsPerSecond(1).build());
+    assertServed(ads);
+    assertServed(ads);
+    RawHttp waiting = port.connect().request(PRODUCE, SILENT, JSON, ads);
+    awaitQuotaDelay();
+
+    port.front.refuseCalls(Errors.stopping(1));
+
+    assertThat(waiting.response().text()).contains("BROKER_STOPPING");
+    assertThat(port.call(PRODUCE, "{}", JSON, ads).text()).contains("BROKER_STOPPING");
+  }
+
+  @Test
+  void onlyAPartlyStoredBodyWaitsForRoom() throws Exception {
+    String write = "POST /v1/topics/busy/records?format=records";
+    String body = "{\"partition\":0}\n{\"partition\":1}";
+
+    assertThat(port.call(write, body, ads).status()).isEqualTo(200);
+    assertThat(port.produced).hasValue(3);
+    assertThat(port.call(write, body, ads).status()).isEqualTo(429);
+  }
+
+  @Test
+  void ordinaryJsonFitsBesideTheLargestShare() throws Exception {
+    try (var requests = port.memory.of(Bound.REQUESTS).open("key:ads");
+        var responses = port.memory.of(Bound.RESPONSES).open("key:ads")) {
+      requests.set(MEMORY_BYTES / 8 * 7);
+      responses.set(MEMORY_BYTES / 8 * 7);
+      int bytes = MEMORY_BYTES / 24;
+
+      assertThat(port.call(PRODUCE, "{}" + " ".repeat(bytes), JSON, shop).status()).isEqualTo(200);
+      assertThat(port.call(FETCH, "{\"maxBytes\":" + bytes + "}", JSON, shop).status())
+          .isEqualTo(200);
+    }
+  }
+
+  @Test
   void aSlowBodyLeavesRoomForAnotherTeam() throws Exception {
     port.connect()
         .send(PRODUCE + " HTTP/1.1\r\n" + ads + "\r\ncontent-length: 9000000\r\n\r\n")
         .send(" ".repeat(MEMORY_BYTES));
     await().until(() -> port.memory.of(Bound.REQUESTS).heldBy("key:ads") == MEMORY_BYTES / 4 * 3);
-    String body = "{}" + " ".repeat(MEMORY_BYTES / 6 / HeapUse.JSON_COPIES);
+    String body = "{}" + " ".repeat((MEMORY_BYTES / 6 + MEMORY_BYTES / 4) / HeapUse.JSON_COPIES);
 
     assertThat(port.call(PRODUCE, body, JSON, ads).text()).contains("THROTTLED", "key:ads");
     assertThat(port.call(PRODUCE, body, JSON, shop).status()).isEqualTo(200);
@@ -177,6 +210,16 @@ class HttpSharesTest {
       assertThat(port.call("POST /console/session/login", "token=x").status()).isEqualTo(429);
       assertThat(port.call("GET /health/live", "").status()).isEqualTo(200);
     }
+  }
+
+  private void awaitQuotaDelay() {
+    await()
+        .until(
+            () ->
+                Metric.QUOTA_DELAY
+                        .counter(port.time.runtime.meters(), "", "requests_per_second")
+                        .count()
+                    > 0);
   }
 
   private RawHttp assertServed(String team) throws IOException {

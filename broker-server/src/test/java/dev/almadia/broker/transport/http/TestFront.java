@@ -308,11 +308,14 @@ final class TestFront implements Closeable {
     }
   }
 
-  /** Only the first record of a batch is stored. */
+  /** Only the first record of a batch is stored. The topic "busy" refuses every second call. */
   private final class Writes extends ProducerServiceGrpc.ProducerServiceImplBase {
     @Override
     public void produce(ProduceRequest request, StreamObserver<ProduceResponse> out) {
-      produced.incrementAndGet();
+      if (produced.incrementAndGet() % 2 == 0 && request.getTopic().equals("busy")) {
+        out.onError(Statuses.toException(Errors.throttled("produce buffer", 1)));
+        return;
+      }
       ProduceResponse.Builder response = ProduceResponse.newBuilder();
       response
           .addResultsBuilder()
