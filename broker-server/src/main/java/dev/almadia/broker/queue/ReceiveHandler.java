@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
+import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
@@ -18,6 +19,7 @@ import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.GrpcServers;
+import dev.almadia.broker.transport.grpc.MemoryGate;
 import dev.almadia.internal.v1.CallLaneRequest;
 import dev.almadia.internal.v1.CallLaneResponse;
 import dev.almadia.v1.ErrorReason;
@@ -266,6 +268,9 @@ final class ReceiveHandler {
       } else if (maybeRefuse() || call.context().isCancelled()) {
         settling.giveBack(dispatcher.queue(), leased);
         answer.complete(ReceiveResponse.getDefaultInstance());
+      } else if (!MemoryGate.tryReserve(call.context(), leased)) {
+        settling.giveBack(dispatcher.queue(), leased);
+        fail(broker.memory().throttled(Bound.RESPONSES, call.caller().principal()));
       } else {
         answer.complete(leased);
       }

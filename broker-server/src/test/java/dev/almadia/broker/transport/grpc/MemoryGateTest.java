@@ -16,6 +16,7 @@ import dev.almadia.v1.ConsumeCredit;
 import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.ConsumeRequest;
 import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.Earliest;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.GrantRoleRequest;
@@ -24,6 +25,7 @@ import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.QueueServiceGrpc;
+import dev.almadia.v1.ReceiveRequest;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
@@ -128,6 +130,25 @@ class MemoryGateTest {
     var poll = fetch("empty").setMaxWaitMs(30_000).build();
     awaitRefusal(start(300, ConsumerServiceGrpc.getFetchMethod(), poll), Bound.CALLS);
     assertBobIsServed();
+  }
+
+  @Test
+  void aReceiveWithoutRoomReturnsItsJobs() {
+    var queues = QueueServiceGrpc.newBlockingStub(cluster.channel(1));
+    cluster.createTopic("jobs", 1);
+    queues.createQueueGroup(
+        CreateQueueGroupRequest.newBuilder().setGroup("work").addTopics("jobs").build());
+    ProducerServiceGrpc.newBlockingStub(bob).produce(write("jobs"));
+    var receive =
+        ReceiveRequest.newBuilder().setGroup("work").setTopic("jobs").setMaxWaitMs(30_000).build();
+
+    try (var held = shares(Bound.RESPONSES).open("other")) {
+      held.set(16 * MIB);
+      assertThatThrownBy(() -> queues.receive(receive))
+          .hasMessageContaining("response-memory-bytes");
+    }
+
+    assertThat(queues.receive(receive).getRecords(0).getDeliveryCount()).isOne();
   }
 
   @Test
