@@ -2,7 +2,9 @@
 package dev.almadia.kafka.group;
 
 import dev.almadia.broker.coordinator.core.PartitionKey;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.KafkaOffset;
@@ -15,7 +17,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -30,9 +31,15 @@ import org.apache.kafka.common.protocol.Errors;
  * connection. Kafka orders commits only within a connection too.
  */
 final class CommitQueue {
+  /** Sends a request for as long as the rights hold. Its futures must not fail. */
+  interface Coordinator {
+    CompletableFuture<KafkaGroupResponse> send(KafkaGroupRequest request, CallRights rights);
+  }
+
   private record Commit(
       KafkaGroupRequest request,
-      Function<KafkaGroupRequest, CompletableFuture<KafkaGroupResponse>> coordinator,
+      CallRights rights,
+      Coordinator coordinator,
       CompletableFuture<Errors> result) {}
 
   private final Executor eventLoop;
@@ -47,14 +54,10 @@ final class CommitQueue {
     this.isDisconnected = isDisconnected;
   }
 
-  /**
-   * Queues a commit. The result applies to all its offsets. The coordinator's futures must not
-   * fail.
-   */
+  /** Queues a commit. The result applies to all its offsets. */
   CompletableFuture<Errors> add(
-      KafkaGroupRequest request,
-      Function<KafkaGroupRequest, CompletableFuture<KafkaGroupResponse>> coordinator) {
-    var commit = new Commit(request, coordinator, new CompletableFuture<>());
+      KafkaGroupRequest request, CallRights rights, Coordinator coordinator) {
+    var commit = new Commit(request, rights, coordinator, new CompletableFuture<>());
     commits.add(commit);
     if (commits.size() == 1) {
       send(1);
@@ -64,21 +67,28 @@ final class CommitQueue {
 
   private void send(int countMax) {
     KafkaGroupRequest first = commits.element().request();
-    List<KafkaGroupRequest> requests =
+    List<Commit> merged =
         commits.stream()
-            .map(Commit::request)
             .limit(countMax)
-            .takeWhile(request -> haveSameSender(first, request))
+            .takeWhile(commit -> haveSameSender(first, commit.request()))
             .toList();
     Async.detach(
         commits
             .element()
             .coordinator()
-            .apply(merge(requests))
+            .send(merge(merged.stream().map(Commit::request).toList()), () -> checkRights(merged))
             .thenAcceptAsync(
-                response ->
-                    onResponse(requests.size(), Errors.forCode((short) response.getError())),
+                response -> onResponse(merged.size(), Errors.forCode((short) response.getError())),
                 eventLoop));
+  }
+
+  /** The commits may name different topics, so a request needs the rights of each. Any thread. */
+  private static Decision<Decision.Ok> checkRights(List<Commit> merged) {
+    return merged.stream()
+        .map(commit -> commit.rights().check())
+        .filter(Decision::isRefused)
+        .findFirst()
+        .orElse(Decision.ok());
   }
 
   private static boolean haveSameSender(KafkaGroupRequest one, KafkaGroupRequest other) {

@@ -98,10 +98,16 @@ public final class GroupGate {
   /** Sends a request whose rights are checked. */
   CompletableFuture<KafkaGroupResponse> sendAllowed(
       RequestContext context, KafkaGroupRequest request) {
+    return sendAllowed(context, request, CallRights.KEY.get(context.call().context()));
+  }
+
+  /** Checks these rights again before each try. */
+  CompletableFuture<KafkaGroupResponse> sendAllowed(
+      RequestContext context, KafkaGroupRequest request, CallRights rights) {
     Errors error = check(request);
     return error == Errors.NONE
         ? CallRights.within(
-                context.call().context(),
+                context.call().context().withValue(CallRights.KEY, rights),
                 () ->
                     calls.send(
                         request.toBuilder().setPrincipal(context.caller().principal()).build()))

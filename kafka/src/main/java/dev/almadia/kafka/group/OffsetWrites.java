@@ -9,6 +9,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.KafkaOffset;
@@ -126,7 +127,10 @@ final class OffsetWrites {
             request.memberId(),
             request.groupInstanceId());
     return queueOf(context)
-        .add(commit.setCommit(batch.offsets).build(), merged -> gate.sendAllowed(context, merged))
+        .add(
+            commit.setCommit(batch.offsets).build(),
+            CallRights.KEY.get(context.call().context()),
+            (merged, rights) -> gate.sendAllowed(context, merged, rights))
         .thenApply(
             error -> {
               short code = known(error, context.version() < COMMIT_REPORTS_NOT_FOUND).code();

@@ -3,11 +3,15 @@ package dev.almadia.kafka.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.internal.v1.KafkaIdentity;
 import dev.almadia.internal.v1.KafkaOffset;
 import dev.almadia.internal.v1.KafkaOffsets;
+import dev.almadia.v1.ErrorReason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -20,11 +24,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CommitQueueTest {
-  private record Sent(KafkaGroupRequest request, CompletableFuture<KafkaGroupResponse> response) {}
+  private record Sent(
+      KafkaGroupRequest request,
+      CallRights rights,
+      CompletableFuture<KafkaGroupResponse> response) {}
 
   private final Deque<Sent> inFlight = new ArrayDeque<>();
   private final List<Errors> results = new ArrayList<>();
   private boolean isDisconnected;
+  private Decision<Decision.Ok> access = Decision.ok();
   private final CommitQueue queue = new CommitQueue(Runnable::run, () -> isDisconnected);
 
   @Test
@@ -90,14 +98,28 @@ class CommitQueueTest {
         .containsExactly(Errors.NOT_COORDINATOR, Errors.NOT_COORDINATOR, Errors.NONE);
   }
 
+  @Test
+  void aMergedRequestNeedsTheRightsOfEachCommit() {
+    add(commit(0, 1), commit(0, 2));
+    var unused = queue.add(commit(1, 3).build(), () -> access, this::send);
+    add(commit(0, 4));
+    answer(Errors.NONE);
+    CallRights rights = inFlight.element().rights();
+    assertThat(rights.check().isRefused()).isFalse();
+
+    access = Decision.refuse(BrokerError.of(ErrorReason.ERROR_REASON_NO_LEADER, "Revoked"));
+
+    assertThat(rights.check().isRefused()).isTrue();
+  }
+
   private void add(KafkaGroupRequest.Builder... commits) {
     for (var commit : commits) {
-      var unused = queue.add(commit.build(), this::send).thenAccept(results::add);
+      var unused = queue.add(commit.build(), Decision::ok, this::send).thenAccept(results::add);
     }
   }
 
-  private CompletableFuture<KafkaGroupResponse> send(KafkaGroupRequest request) {
-    inFlight.add(new Sent(request, new CompletableFuture<>()));
+  private CompletableFuture<KafkaGroupResponse> send(KafkaGroupRequest request, CallRights rights) {
+    inFlight.add(new Sent(request, rights, new CompletableFuture<>()));
     return inFlight.getLast().response();
   }
 
