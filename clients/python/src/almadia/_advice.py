@@ -40,7 +40,7 @@ ADVICE = {
     "SEQUENCE_GAP": "send the missing records first; last_sequence in the metadata is the last one stored",
     "SEQUENCE_REGRESSED": "resend the same batches with the same sequences, or continue after last_sequence",
     "PRODUCER_NUMBERING_MIXED": "keep to one way, or use a second producer id for the other",
-    "PRODUCER_LIMIT": "use a few stable producer ids, or raise max-producers-per-partition",
+    "PRODUCER_LIMIT": "use a few stable producer ids, or raise max-producers-per-partition or producer-memory-bytes",
     "EXPECTED_OFFSET_MISMATCH": "read the new records, then decide again with the actual offset",
     "CODEC_NOT_ALLOWED": "produce with the codec that the error names (--compression), or change the setting with `almadia topics alter`",
     "SIZE_MISMATCH": "set uncompressed_bytes to the size of the serialized RecordSet before compression",

@@ -286,7 +286,8 @@ class ListQuotasResponse(_message.Message):
     def __init__(self, quotas: _Optional[_Iterable[_Union[PrincipalQuota, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class PrincipalQuota(_message.Message):
-    __slots__ = ["in_bytes_per_second", "max_calls", "max_connections", "max_partitions", "max_topics", "out_bytes_per_second", "principal", "requests_per_second"]
+    __slots__ = ["in_bytes_per_second", "inherits_default", "max_calls", "max_connections", "max_partitions", "max_topics", "out_bytes_per_second", "principal", "requests_per_second"]
+    INHERITS_DEFAULT_FIELD_NUMBER: _ClassVar[int]
     IN_BYTES_PER_SECOND_FIELD_NUMBER: _ClassVar[int]
     MAX_CALLS_FIELD_NUMBER: _ClassVar[int]
     MAX_CONNECTIONS_FIELD_NUMBER: _ClassVar[int]
@@ -296,6 +297,7 @@ class PrincipalQuota(_message.Message):
     PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
     REQUESTS_PER_SECOND_FIELD_NUMBER: _ClassVar[int]
     in_bytes_per_second: int
+    inherits_default: bool
     max_calls: int
     max_connections: int
     max_partitions: int
@@ -303,7 +305,7 @@ class PrincipalQuota(_message.Message):
     out_bytes_per_second: int
     principal: str
     requests_per_second: int
-    def __init__(self, principal: _Optional[str] = ..., in_bytes_per_second: _Optional[int] = ..., out_bytes_per_second: _Optional[int] = ..., requests_per_second: _Optional[int] = ..., max_connections: _Optional[int] = ..., max_calls: _Optional[int] = ..., max_topics: _Optional[int] = ..., max_partitions: _Optional[int] = ...) -> None: ...
+    def __init__(self, principal: _Optional[str] = ..., in_bytes_per_second: _Optional[int] = ..., out_bytes_per_second: _Optional[int] = ..., requests_per_second: _Optional[int] = ..., max_connections: _Optional[int] = ..., max_calls: _Optional[int] = ..., max_topics: _Optional[int] = ..., max_partitions: _Optional[int] = ..., inherits_default: bool = ...) -> None: ...
 
 class RefuseCertificateRequest(_message.Message):
     __slots__ = ["fingerprint", "undo"]

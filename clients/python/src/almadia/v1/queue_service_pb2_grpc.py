@@ -133,7 +133,8 @@ class QueueServiceServicer(object):
 
     def UpdateQueueGroup(self, request, context):
         """Changes settings or topics. A new dead-letter topic needs TOPIC_READ on all topics of the group, and
-        a new topic needs TOPIC_WRITE on the dead-letter topic.
+        a new topic needs TOPIC_WRITE on the dead-letter topic. After either change, dead letters are written
+        with this caller's rights.
 
         Access: GROUP_MANAGE on group
         Access: TOPIC_READ on add_topics

@@ -2,8 +2,8 @@
 package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.routing.Loop;
 import dev.almadia.internal.v1.BoundUse;
 import dev.almadia.internal.v1.GetBrokerStatusResponse;

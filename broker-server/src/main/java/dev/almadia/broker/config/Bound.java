@@ -111,9 +111,14 @@ public enum Bound {
     if (this == SCHEMAS) {
       return memory.schemaBytes();
     }
-    long divided = memory.heapBytes() / 2;
-    return memory
-        .bounds()
-        .getOrDefault(setting.key(), Math.max(leastMib, (divided >> 20) * percent / 100) << 20);
+    long bytes = Math.max(leastMib, (memory.heapBytes() / 2 >> 20) * percent / 100) << 20;
+    // Requests and send queues grow with the older settings for them, so those keep their effect.
+    long raised =
+        switch (this) {
+          case REQUESTS -> memory.inflightBytes() - (64 << 20);
+          case PEERS -> memory.peerQueueBytes() - (32 << 20);
+          default -> 0;
+        };
+    return memory.bounds().getOrDefault(setting.key(), bytes + Math.max(0, raised));
   }
 }

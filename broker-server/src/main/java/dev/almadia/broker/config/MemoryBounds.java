@@ -5,7 +5,6 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.v1.ErrorReason;
 import java.util.ArrayList;

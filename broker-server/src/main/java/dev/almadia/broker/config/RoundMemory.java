@@ -3,7 +3,6 @@ package dev.almadia.broker.config;
 
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.FairShares;
 
 /**
  * Counts what one round of a mirror has read from its source in {@link Bound#REQUESTS}. Any thread.

@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.coordinator.core.Capacity;
 import dev.almadia.broker.coordinator.core.Capacity.Growth;
@@ -9,7 +10,6 @@ import dev.almadia.broker.coordinator.core.Capacity.Resource;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.Outcomes;

@@ -27,8 +27,11 @@ public record Caller(
   /** The expiry time of credentials that do not expire. */
   public static final long NEVER = Long.MAX_VALUE;
 
+  /** The principal of callers without credentials, and the owner of what has no known one. */
+  public static final String NOBODY = "";
+
   /** A caller without credentials. */
-  public static final Caller ANONYMOUS = new Caller(Kind.ANONYMOUS, "", List.of(), "", NEVER);
+  public static final Caller ANONYMOUS = new Caller(Kind.ANONYMOUS, NOBODY, List.of(), "", NEVER);
 
   /** A broker that does its own work. It may do everything. */
   public static final Caller SYSTEM =

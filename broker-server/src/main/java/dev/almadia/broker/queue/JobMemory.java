@@ -2,8 +2,9 @@
 package dev.almadia.broker.queue;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.QueueConfig;
 
@@ -27,7 +28,7 @@ final class JobMemory implements AutoCloseable {
 
   private final MemoryBounds memory;
   private final FairShares.Holding holding;
-  private String owner = FairShares.NOBODY;
+  private String owner = Caller.NOBODY;
 
   // Read without the lane's lock.
   private volatile int rowsMax = Integer.MAX_VALUE;

@@ -2,9 +2,9 @@
 package dev.almadia.broker.queue;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.QueueErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;

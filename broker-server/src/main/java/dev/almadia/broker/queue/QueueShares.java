@@ -2,9 +2,9 @@
 package dev.almadia.broker.queue;
 
 import dev.almadia.broker.cluster.LaneLimit;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.QueueErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;

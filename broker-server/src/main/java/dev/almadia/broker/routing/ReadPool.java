@@ -2,11 +2,11 @@
 package dev.almadia.broker.routing;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.security.quota.Quotas;
 import java.util.concurrent.CompletableFuture;

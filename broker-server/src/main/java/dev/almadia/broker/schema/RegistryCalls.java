@@ -21,7 +21,6 @@ import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
@@ -371,7 +370,7 @@ final class RegistryCalls {
   private <T> Decision<Change<T>> bounded(
       Caller caller, Function<Registry, Decision<Change<T>>> rule, Registry registry) {
     String owner =
-        Features.isUsed(Feature.OWNERS, broker.image()) ? caller.principal() : FairShares.NOBODY;
+        Features.isUsed(Feature.OWNERS, broker.image()) ? caller.principal() : Caller.NOBODY;
     // An administrator's import, and callers that cannot be told apart, may fill the whole
     // registry.
     boolean hasShare = !owner.isEmpty() && !broker.access().isAdmin(caller);

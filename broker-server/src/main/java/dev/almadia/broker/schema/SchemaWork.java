@@ -2,11 +2,11 @@
 package dev.almadia.broker.schema;
 
 import com.google.protobuf.Message;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.ReadPool;

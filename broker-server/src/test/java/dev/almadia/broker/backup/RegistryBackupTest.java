@@ -6,7 +6,7 @@ import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Bound;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.server.BrokerClusterTest;

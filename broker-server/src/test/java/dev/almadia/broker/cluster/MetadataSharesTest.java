@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataGrowth;
 import dev.almadia.broker.metadata.core.MetadataImage;

@@ -3,7 +3,6 @@ package dev.almadia.broker.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import java.util.Map;
@@ -66,5 +65,12 @@ class MemoryBoundsTest {
     assertThat(memory.checkGrowth(Bound.GROUPS, "key:shop", 1, reason).isRefused()).isFalse();
     memory.hear(Map.of());
     assertThat(memory.checkGrowth(Bound.GROUPS, "key:ads", 1, reason).isRefused()).isFalse();
+  }
+
+  @Test
+  void aRaisedInflightBytesRaisesTheMemoryForRequests() {
+    var usual = new BrokerConfig.Memory(0, defaultOf(Setting.INFLIGHT_BYTES), 0, 0, 0);
+    var raised = new BrokerConfig.Memory(0, usual.inflightBytes() + 1_000, 0, 0, 0);
+    assertThat(Bound.REQUESTS.limit(raised)).isEqualTo(Bound.REQUESTS.limit(usual) + 1_000);
   }
 }

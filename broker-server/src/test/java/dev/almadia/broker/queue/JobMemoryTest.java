@@ -4,8 +4,8 @@ package dev.almadia.broker.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.v1.QueueConfig;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,10 +4,10 @@ package dev.almadia.broker.routing;
 import static dev.almadia.broker.routing.VirtualBroker.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.raft.core.InvariantViolation;
 import dev.almadia.raft.store.StoreException;

@@ -3,7 +3,8 @@ package dev.almadia.broker.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
+import dev.almadia.broker.core.Caller;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class TopicTurnsTest {
   private long nowNanos;
   private final FairShares heap = new FairShares(100);
-  private String principal = FairShares.NOBODY;
+  private String principal = Caller.NOBODY;
   private long heapBytes;
   private TopicTurns turns = new TopicTurns(3, heap, () -> nowNanos);
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.partition.kafka.FetchMemory;
 import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.routing.Async;
@@ -52,7 +53,7 @@ final class ResponseMemory {
 
   /** The part of one connection. It has one fetch at a time. */
   final class Account implements FetchMemory {
-    private String principal = FairShares.NOBODY;
+    private String principal = Caller.NOBODY;
     private FairShares.Holding holding = shares.open(principal);
     private long ownBytes;
     private long paceBytes = Integer.MAX_VALUE;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.v1.LeasedRecord;
 import java.util.Iterator;

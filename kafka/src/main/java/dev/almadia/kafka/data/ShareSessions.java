@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.kafka.data.ShareSession.Held;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -2,7 +2,7 @@
 package dev.almadia.kafka.group;
 
 import com.google.common.math.IntMath;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,9 @@
 package dev.almadia.kafka.port;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.routing.SharedBarrier;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -101,7 +102,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** Its place in the queue for the quotas. */
   private @Nullable Charge nextCharge;
 
-  private String principal = FairShares.NOBODY;
+  private String principal = Caller.NOBODY;
   private long runningBytes;
   private long responseBytes;
 

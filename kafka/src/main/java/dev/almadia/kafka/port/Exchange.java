@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.Caller;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.access.Action;
 import dev.almadia.broker.metadata.core.access.Actions;
 import dev.almadia.broker.security.CallRights;

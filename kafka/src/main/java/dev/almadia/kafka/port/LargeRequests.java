@@ -3,7 +3,7 @@ package dev.almadia.kafka.port;
 
 import com.google.common.collect.LinkedHashMultimap;
 import com.google.common.collect.SetMultimap;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package dev.almadia.kafka.port;
 
 import com.google.common.collect.LinkedHashMultimap;
 import com.google.common.collect.SetMultimap;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 
 /**
  * Decides which connections may read. Their received bytes and running requests count in the memory

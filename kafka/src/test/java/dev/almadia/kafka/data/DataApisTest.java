@@ -12,7 +12,7 @@ import static dev.almadia.kafka.data.TestTopic.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
 import dev.almadia.v1.ConsumerServiceGrpc;

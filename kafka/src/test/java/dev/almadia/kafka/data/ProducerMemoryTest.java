@@ -5,7 +5,7 @@ import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Bound;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.kafka.Clients;
 import dev.almadia.kafka.KafkaCluster;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.almadia.kafka.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 

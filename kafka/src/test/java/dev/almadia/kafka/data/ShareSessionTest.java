@@ -4,7 +4,7 @@ package dev.almadia.kafka.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;

@@ -3,7 +3,7 @@ package dev.almadia.kafka.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;

@@ -3,7 +3,7 @@ package dev.almadia.kafka.port;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.kafka.ConsumerConfigs;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.ConsumerGroupConfig;
 import dev.almadia.internal.v1.DoneReset;
@@ -25,7 +25,7 @@ import java.util.function.LongSupplier;
  */
 final class ConsumerGroup {
   private final String name;
-  private String owner = FairShares.NOBODY;
+  private String owner = Caller.NOBODY;
   private final GroupOffsets offsets = new GroupOffsets();
   private final HeldOffsets held = new HeldOffsets();
   private final NativeProtocol nativeProtocol;

@@ -6,10 +6,10 @@ import dev.almadia.broker.coordinator.core.Capacity.Growth;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.NewerFields;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
@@ -122,7 +122,7 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   /** Whether outcomes should go from their deadlines on, when they count for nobody. */
   public boolean isShortOfOutcomes() {
-    return capacity.isShort(Growth.of(FairShares.NOBODY, ""));
+    return capacity.isShort(Growth.of(Caller.NOBODY, ""));
   }
 
   ConsumerGroupTable table() {

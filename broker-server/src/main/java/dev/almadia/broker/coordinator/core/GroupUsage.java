@@ -3,7 +3,7 @@ package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.Capacity.Growth;
 import dev.almadia.broker.coordinator.core.Capacity.Resource;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -35,7 +35,7 @@ final class GroupUsage {
     }
   }
 
-  private static final Counted NOTHING = new Counted(FairShares.NOBODY, 0, 0, 0, 0);
+  private static final Counted NOTHING = new Counted(Caller.NOBODY, 0, 0, 0, 0);
 
   private final Map<String, Counted> counted = new HashMap<>();
   private final Map<String, ConsumerGroup> groups;

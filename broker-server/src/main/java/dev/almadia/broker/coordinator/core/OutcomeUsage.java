@@ -2,7 +2,7 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.Capacity.Resource;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
@@ -28,7 +28,7 @@ final class OutcomeUsage {
   OutcomeUsage(Outcomes outcomes, Capacity capacity) {
     this.outcomes = outcomes;
     this.capacity = capacity;
-    update(FairShares.NOBODY, List.of());
+    update(Caller.NOBODY, List.of());
   }
 
   /** The transactions that a command may end. */
@@ -58,7 +58,7 @@ final class OutcomeUsage {
           .getValue()
           .forEach((principal, number) -> count(principal, -number));
     }
-    capacity.add(Resource.OUTCOMES, FairShares.NOBODY, size() - owned - unowned);
+    capacity.add(Resource.OUTCOMES, Caller.NOBODY, size() - owned - unowned);
     unowned = size() - owned;
   }
 

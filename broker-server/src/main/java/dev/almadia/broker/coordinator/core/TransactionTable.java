@@ -2,9 +2,9 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.Capacity.Resource;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Failures;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
@@ -263,7 +263,7 @@ public final class TransactionTable {
             ? here.getUsedMs() < Math.min(there.getUsedMs(), copy.getProducerAdoptedMs())
             : here.getCopiedRound() <= copy.getRound())) {
       if (here == null || !here.getNote().equals(there.getNote())) {
-        GroupResult fenced = takeOver(name, FairShares.NOBODY, timeMs);
+        GroupResult fenced = takeOver(name, Caller.NOBODY, timeMs);
         if (fenced.hasFailure()) {
           return fenced;
         }

@@ -2,7 +2,7 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.Capacity.Resource;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.TransactionalIdRecord;
 import java.nio.charset.StandardCharsets;
@@ -78,7 +78,7 @@ final class TransactionalIds {
    * than the bound.
    */
   List<String> surplus(long nowMs) {
-    return idle(FrozenLimits.SURPLUS_ID_BYTES, FairShares.NOBODY, nowMs);
+    return idle(FrozenLimits.SURPLUS_ID_BYTES, Caller.NOBODY, nowMs);
   }
 
   private List<String> idle(int wantedBytes, String principal, long nowMs) {

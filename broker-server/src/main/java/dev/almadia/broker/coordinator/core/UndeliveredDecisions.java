@@ -2,7 +2,7 @@
 package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.coordinator.core.Capacity.Resource;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.internal.v1.DecisionPart;
 import java.util.ArrayDeque;
@@ -61,7 +61,7 @@ public final class UndeliveredDecisions {
     int addedMarkers = part.hasMarker() ? sign : 0;
     ranges += addedRanges;
     markers += addedMarkers;
-    String owner = owners.getOrDefault(part.getId(), FairShares.NOBODY);
+    String owner = owners.getOrDefault(part.getId(), Caller.NOBODY);
     capacity.add(Resource.RANGES, owner, addedRanges);
     capacity.add(Resource.MARKERS, owner, addedMarkers);
   }

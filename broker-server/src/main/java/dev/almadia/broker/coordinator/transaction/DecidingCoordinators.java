@@ -6,7 +6,7 @@ import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.TransactionTable;
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderReads;
@@ -53,7 +53,7 @@ final class DecidingCoordinators
 
   DecidingCoordinators(
       Leaders leaders, CoordinatorMachines machines, LocalParticipants participants) {
-    this(leaders, machines, participants, new ConcurrentHashMap<>(), FairShares.NOBODY);
+    this(leaders, machines, participants, new ConcurrentHashMap<>(), Caller.NOBODY);
   }
 
   private DecidingCoordinators(

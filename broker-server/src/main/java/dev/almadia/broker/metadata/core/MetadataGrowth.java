@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import java.util.ArrayDeque;
 import java.util.Map;
@@ -50,7 +50,7 @@ public record MetadataGrowth(Map<String, Long> bytes, Map<String, Long> partitio
         after.mirrors(),
         (mirror, sign) ->
             growth.bytes.merge(
-                FairShares.NOBODY,
+                Caller.NOBODY,
                 sign
                     * (2L * mirror.getSerializedSize()
                         + START_BYTES * mirror.getPromotedTopicsCount()),

@@ -2,7 +2,7 @@
 package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.v1.ErrorReason;
@@ -21,7 +21,7 @@ public record Append(
     String principal) {
   /** A batch of no known principal. */
   public Append(TopicImage topic, int partition, ProducedBatch batch, AppendConditions conditions) {
-    this(topic, partition, batch, conditions, FairShares.NOBODY);
+    this(topic, partition, batch, conditions, Caller.NOBODY);
   }
 
   /** The error for a batch that may or may not be in the log. */

@@ -2,7 +2,7 @@
 package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.config.Bound;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.routing.BrokerContext;
 import java.util.EnumMap;

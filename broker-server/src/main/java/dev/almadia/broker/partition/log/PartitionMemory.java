@@ -2,11 +2,11 @@
 package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
@@ -129,7 +129,7 @@ public final class PartitionMemory {
       return FREE;
     }
     // A broker writes for all teams.
-    String writer = principal.equals(Caller.SYSTEM.principal()) ? FairShares.NOBODY : principal;
+    String writer = principal.equals(Caller.SYSTEM.principal()) ? Caller.NOBODY : principal;
     Decision<Ok> room =
         producers.check(
             writer,

@@ -2,11 +2,12 @@
 package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.v1.ErrorReason;
 
 /**
@@ -24,16 +25,16 @@ final class StateAccount {
   private final MemoryBounds memory;
   private final Bound bound;
   private final FairShares.Holding holding;
-  private String topic = FairShares.NOBODY;
-  private String recorded = FairShares.NOBODY;
-  private String candidate = FairShares.NOBODY;
+  private String topic = Caller.NOBODY;
+  private String recorded = Caller.NOBODY;
+  private String candidate = Caller.NOBODY;
   private long leadBytes;
   private long bytes;
 
   StateAccount(MemoryBounds memory, Bound bound) {
     this.memory = memory;
     this.bound = bound;
-    this.holding = memory.of(bound).open(FairShares.NOBODY);
+    this.holding = memory.of(bound).open(Caller.NOBODY);
   }
 
   synchronized void nameTopic(String name) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.Caller;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.transport.grpc.CallContext;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

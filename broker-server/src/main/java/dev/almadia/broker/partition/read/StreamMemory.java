@@ -2,10 +2,10 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.transport.grpc.CallContext;
 import java.util.function.BooleanSupplier;
 

@@ -3,7 +3,7 @@ package dev.almadia.broker.schema.core;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.internal.v1.StoredMaxId;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
@@ -82,7 +82,7 @@ final class Rows {
         .filter(header -> header.getKey().equals(OWNER))
         .map(header -> header.getValue().toStringUtf8().intern())
         .findFirst()
-        .orElse(FairShares.NOBODY);
+        .orElse(Caller.NOBODY);
   }
 
   /** Takes the next rows, as many as suit one response or one change. */

@@ -3,9 +3,10 @@ package dev.almadia.broker.security.tls;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.config.Setting;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import io.netty.channel.Channel;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -116,7 +117,7 @@ public final class ConnectionLimits {
    */
   public synchronized boolean tryClaim(Channel channel, String principal) {
     if (connections.containsKey(channel) && !owners.containsKey(channel)) {
-      if (!principal.equals(FairShares.NOBODY) && !shares.admits(principal, 1)) {
+      if (!principal.equals(Caller.NOBODY) && !shares.admits(principal, 1)) {
         return false;
       }
       shares.add(principal, 1);

@@ -5,10 +5,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.DescriptorProtos.MethodOptions.IdempotencyLevel;
 import com.google.protobuf.Message;
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.tls.CallStream;
 import dev.almadia.broker.transport.core.Hop;
@@ -119,9 +119,7 @@ public final class MemoryGate implements ServerInterceptor {
         isAdministration(caller, call.getMethodDescriptor()) ? ADMINISTRATION : caller.principal();
     CallStream stream = PartialMessages.assign(principal);
     if (stream != null && !(access.isEnforced() && caller.kind() == Caller.Kind.ANONYMOUS)) {
-      stream
-          .claimConnection(caller.principal().isEmpty() ? FairShares.NOBODY : principal)
-          .require();
+      stream.claimConnection(caller.principal().isEmpty() ? Caller.NOBODY : principal).require();
     }
     CountedCall<Q, R> counted =
         new CountedCall<>(call, principal, stream, stream != null || isForwarded);

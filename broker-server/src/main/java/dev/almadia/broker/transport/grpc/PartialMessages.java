@@ -2,9 +2,10 @@
 package dev.almadia.broker.transport.grpc;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.BrokerException;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.security.tls.CallStream;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -142,7 +143,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
   /** The undelivered bytes of one call. */
   private final class Arrival extends ServerStreamTracer {
     private final @Nullable CallStream stream = CallStream.attach(this::onData);
-    private final FairShares.Holding holding = shares.open(FairShares.NOBODY);
+    private final FairShares.Holding holding = shares.open(Caller.NOBODY);
 
     // The call's event loop only: the bytes of the requested message, and those behind it.
     private long bytes;
@@ -152,7 +153,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
     private long number;
 
     // Other calls read and write these.
-    private volatile String principal = FairShares.NOBODY;
+    private volatile String principal = Caller.NOBODY;
     private volatile long startNanos;
     private volatile boolean isRequested;
     private volatile boolean isCounted;

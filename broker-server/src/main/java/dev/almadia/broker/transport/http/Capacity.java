@@ -2,9 +2,10 @@
 package dev.almadia.broker.transport.http;
 
 import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.FairExecutor;
 import java.util.Collections;
@@ -70,11 +71,11 @@ final class Capacity {
    */
   boolean hasRoom(FairShares shares, String principal, long more) {
     return shares.used() + more <= shares.limit()
-        && !(principal.equals(FairShares.NOBODY) && exceedsAnonymousPart(shares, more));
+        && !(principal.equals(Caller.NOBODY) && exceedsAnonymousPart(shares, more));
   }
 
   private boolean exceedsAnonymousPart(FairShares shares, long more) {
-    return access.isEnforced() && shares.heldBy(FairShares.NOBODY) + more > shares.limit() / 4;
+    return access.isEnforced() && shares.heldBy(Caller.NOBODY) + more > shares.limit() / 4;
   }
 
   /** Takes a slot, or throws THROTTLED. Without security, one caller may take all. */
@@ -89,7 +90,7 @@ final class Capacity {
   synchronized void touch(HttpConnection connection) {
     String principal = open.remove(connection);
     if (principal == null) {
-      principal = FairShares.NOBODY;
+      principal = Caller.NOBODY;
       connections.add(principal, 1);
     }
     open.put(connection, principal);
@@ -144,7 +145,7 @@ final class Capacity {
 
   private long weightOf(HttpConnection connection) {
     String principal = Objects.requireNonNull(open.get(connection));
-    return principal.equals(FairShares.NOBODY) && exceedsAnonymousPart(connections, 0)
+    return principal.equals(Caller.NOBODY) && exceedsAnonymousPart(connections, 0)
         ? Long.MAX_VALUE
         : connections.heldBy(principal);
   }

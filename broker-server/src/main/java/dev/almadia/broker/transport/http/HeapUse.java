@@ -2,7 +2,8 @@
 package dev.almadia.broker.transport.http;
 
 import dev.almadia.broker.config.Bound;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
+import dev.almadia.broker.core.Caller;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
 /**
@@ -31,7 +32,7 @@ final class HeapUse implements AutoCloseable {
   private final FairShares.Holding holding;
 
   // All below: under this object's lock.
-  private String principal = FairShares.NOBODY;
+  private String principal = Caller.NOBODY;
   private long keptBytes;
   private long peakBytes;
   private long countedBytes;

@@ -2,11 +2,11 @@
 package dev.almadia.broker.transport.http;
 
 import dev.almadia.broker.config.Endpoint;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.FairShares;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.security.FairExecutor;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.config.Bound;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.AccessServiceGrpc;

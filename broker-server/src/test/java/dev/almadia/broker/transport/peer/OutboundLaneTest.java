@@ -3,7 +3,7 @@ package dev.almadia.broker.transport.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.internal.v1.PeerFrame;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;

@@ -4,7 +4,7 @@ package dev.almadia.simulation.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.Endpoint;
-import dev.almadia.broker.core.FairShares;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.transport.peer.GrpcPeerLinks;
 import dev.almadia.broker.transport.peer.HelloExtension;

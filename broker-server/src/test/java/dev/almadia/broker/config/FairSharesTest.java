@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.core;
+package dev.almadia.broker.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-class FairShareRuleTest {
+class FairSharesTest {
   private final FairShares shares = new FairShares(8_000);
 
   private long fill(String principal) {

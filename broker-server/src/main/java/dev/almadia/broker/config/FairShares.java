@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.core;
+package dev.almadia.broker.config;
 
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.SafeText;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -14,11 +16,9 @@ import java.util.Map;
  * This is Choudhury and Hahne's dynamic threshold for the buffers of a switch. It needs no list of
  * principals, and reserves nothing for an idle one.
  *
- * <p>All callers without credentials are one principal, {@link #NOBODY}.
+ * <p>All callers without credentials are one principal, {@link Caller#NOBODY}.
  */
 public final class FairShares {
-  /** The owner of what has no known principal. */
-  public static final String NOBODY = "";
 
   private static final int TIMES_THE_FREE = 7;
   private static final int LARGEST_LISTED = 16;
