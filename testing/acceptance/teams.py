@@ -29,6 +29,7 @@ FILL_SECONDS_MAX = 240
 # A principal that holds nothing may pass a bound by one request.
 EXCESS_BYTES_MAX = 4 << 20
 STOPPED = 3
+PAUSES_MAX = 5
 
 
 class Bystander:
@@ -187,12 +188,18 @@ class Run:
         """Fills a row's bound, and keeps it full."""
         with contextlib.ExitStack() as stack, ThreadPoolExecutor(row.threads) as pool:
             dropped, limit = self.dropped(), row.count or row.bound
-            if row.bound == PEERS:
-                self.cluster.pause(STOPPED)
-                stack.callback(self.cluster.resume, STOPPED)
-            for maker in row.makers:
-                end, *_ = list(pool.map(lambda _: self.until_full(row, lambda: self.make(self.heavy, maker)), range(row.threads)))
-                print(f"    {end}")
+            # Leaders send nothing more to a broker that has been silent for two seconds. A garbage collection can use up that time.
+            for _ in range(PAUSES_MAX if row.bound == PEERS else 1):
+                if row.bound == PEERS:
+                    self.cluster.resume(STOPPED)
+                    self.wait_healthy()
+                    self.cluster.pause(STOPPED)
+                    stack.callback(self.cluster.resume, STOPPED)
+                for maker in row.makers:
+                    end, *_ = list(pool.map(lambda _: self.until_full(row, lambda: self.make(self.heavy, maker)), range(row.threads)))
+                    print(f"    {end}")
+                if self.dropped() > dropped:
+                    break
             demand(row.bound != PEERS or self.dropped() > dropped, "the send queue was never full")
             if row.stick:
                 stuck = stack.enter_context(contextlib.closing(Stuck(self.heavy, row.stick)))
