@@ -23,6 +23,9 @@ import org.rocksdb.RocksIterator;
  * or an older one would take its place. Each family has its own rule against that. One thread only.
  */
 final class LostRows {
+  /** Format 7 kept payloads from this size in payload files. */
+  private static final int FORMAT_7_LARGE_BYTES = 32 << 10;
+
   private final RocksFiles files;
   private final LiveFileMetaData table;
   private final int family;
@@ -284,8 +287,7 @@ final class LostRows {
       throws RocksDBException {
     boolean isLarge =
         header.length == HeaderCodec.ROW_BYTES
-            && HeaderCodec.payloadBytes(ByteBuffer.wrap(header))
-                >= StoreOptions.defaults().largePayloadBytes();
+            && HeaderCodec.payloadBytes(ByteBuffer.wrap(header)) >= FORMAT_7_LARGE_BYTES;
     byte[] row = isLarge ? files.get(files.logOf(groupId), key) : null;
     return row == null ? null : HeaderCodec.placeInLog(ByteBuffer.wrap(row));
   }

@@ -45,6 +45,7 @@ final class RoundBatch {
   private final Map<Long, Long> freed = new HashMap<>();
   private final RoundRecord record = new RoundRecord();
   private int entries;
+  private int largestPayloadBytes;
   private boolean removesRows;
   private boolean revives;
 
@@ -125,6 +126,7 @@ final class RoundBatch {
     changed.clear();
     freed.clear();
     entries = 0;
+    largestPayloadBytes = 0;
     removesRows = false;
     revives = false;
   }
@@ -353,6 +355,7 @@ final class RoundBatch {
     }
     record.append(files.logOf(groupId), groupId, entry);
     entries++;
+    largestPayloadBytes = Math.max(largestPayloadBytes, entry.payload().length);
     GroupState grown = state.withLast(header);
     return header.kind() == EntryKind.CONFIG ? addConfig(groupId, grown, entry) : grown;
   }
@@ -446,5 +449,9 @@ final class RoundBatch {
 
   int entries() {
     return entries;
+  }
+
+  int largestPayloadBytes() {
+    return largestPayloadBytes;
   }
 }

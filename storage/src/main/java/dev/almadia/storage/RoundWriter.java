@@ -33,7 +33,7 @@ final class RoundWriter implements AutoCloseable {
   private final DiskSpaceManager room;
   private final SpaceWaiter space;
   private final RowWriter rowWriter;
-  private final int largePayloadBytes;
+  private final StoreOptions options;
   private final WriteBatch rows = new WriteBatch();
 
   /** Number of the last round that both the journal and readers have. */
@@ -64,7 +64,7 @@ final class RoundWriter implements AutoCloseable {
     this.placer = opened.placer();
     this.room = opened.room();
     this.space = space;
-    this.largePayloadBytes = options.largePayloadBytes();
+    this.options = options;
     this.rowWriter = new RowWriter(files, room);
     this.payloads = new PayloadFiles(opened, options, groups, counters, directory.points());
     this.housekeeping = new Housekeeping(opened, options, groups.states(), counters, payloads);
@@ -179,7 +179,8 @@ final class RoundWriter implements AutoCloseable {
   /** Gives a round to RocksDB and to readers. */
   private void publish(ByteBuffer record) throws RocksDBException {
     if (batch.onlyAppends()
-        && record.remaining() < largePayloadBytes
+        && record.remaining() < options.smallRoundBytes()
+        && batch.largestPayloadBytes() < options.largePayloadBytes()
         && rowWriter.maybeDefer(record)) {
       groups.update(batch.changed());
       return;

@@ -43,6 +43,9 @@ public record StoreOptions(
   /** Startup reads a whole file into direct memory, which the JVM limits to the heap size. */
   private static final long JOURNAL_FILE_BYTES_MAX = 128 * MIB;
 
+  /** Kafka's default batch of 16 KiB has this much when it is full with three records or more. */
+  private static final int LARGE_PAYLOAD_BYTES = 12 << 10;
+
   /** Rejects values that would stop a broker later. */
   public StoreOptions {
     if (logs < 1 || logs > LOGS_MAX) {
@@ -76,9 +79,14 @@ public record StoreOptions(
 
   /**
    * Payloads of this size or more stay in the journal's files. Smaller ones would be slow to read
-   * from there, because they lie scattered.
+   * from there, because they lie scattered and each takes a request to the device.
    */
   int largePayloadBytes() {
+    return Math.min(2 * blockBytes, LARGE_PAYLOAD_BYTES);
+  }
+
+  /** Only rounds below this size gain from being {@link DeferredRounds}. */
+  int smallRoundBytes() {
     return 2 * blockBytes;
   }
 

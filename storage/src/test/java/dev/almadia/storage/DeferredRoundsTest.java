@@ -53,6 +53,22 @@ class DeferredRoundsTest {
   }
 
   @Test
+  void aSmallRoundIsDeferredUnlessItHasALargePayload() throws RocksDBException {
+    store.close();
+    store = RocksLogStore.open(temp, StoreOptions.defaults());
+    store.allowNewestFormat();
+
+    store.write(synced(append(1, entries(1, 1, 4, 4, 12 << 10))));
+    store.write(synced(append(1, entries(1, 1, 5, 6, (12 << 10) - 1))));
+
+    assertThat(isInRocksDb(5)).isFalse();
+    PayloadWork.drain(store);
+    assertThat(isInRocksDb(5)).isTrue();
+    assertThat(isInRocksDb(4)).as("a default batch of Kafka is written once").isFalse();
+    assertThat(store.read(1, 4, 6, Long.MAX_VALUE)).hasSize(3);
+  }
+
+  @Test
   void anIdleWriterHandsTheRoundsOver() {
     Waiting.until(() -> !store.wantsSync() && isInRocksDb(3));
   }

@@ -24,7 +24,7 @@ final class LargeClient {
   static final int FIELD_BYTES = 4;
 
   /** A little below the size from which the store keeps a payload in a payload file. */
-  private static final int BATCH_BYTES_MIN = 24 << 10;
+  private static final int BATCH_BYTES_MIN = 9 << 10;
 
   private static final long RETRY_MILLIS = 200;
 

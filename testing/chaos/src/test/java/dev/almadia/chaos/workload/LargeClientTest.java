@@ -30,6 +30,6 @@ class LargeClientTest {
 
     assertThat(recordBytes.getMax()).isEqualTo(1 << 20);
     assertThat(batchBytes.getMax()).isEqualTo(3 << 20);
-    assertThat(batchBytes.getMin()).isLessThan(32 << 10);
+    assertThat(batchBytes.getMin()).isLessThan(12 << 10);
   }
 }
