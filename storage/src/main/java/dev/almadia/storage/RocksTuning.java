@@ -139,6 +139,8 @@ final class RocksTuning {
     options.setAvoidFlushDuringShutdown(true);
     options.setDbWriteBufferSize(sizes.memtableTotalBytes());
     options.setMaxOpenFiles(sizes.openFilesMax());
+    // The kernel then reads ahead, in the background and into large pages. See EntryReader.
+    options.setAdviseRandomOnOpen(false);
     options.setMaxManifestFileSize(MANIFEST_BYTES);
     options.setMaxBackgroundJobs(BACKGROUND_JOBS);
     options.setWritableFileMaxBufferSize(FILE_STEP_BYTES);
