@@ -23,6 +23,15 @@ import org.rocksdb.Slice;
  * cache: the page cache has them, and a reader that catches up would evict everything else.
  */
 final class EntryReader {
+  /**
+   * RocksDB reads a table file in steps of this size, and the kernel reads ahead of it. Without a
+   * size, RocksDB requests each range just when it needs it, and then waits for the disk.
+   */
+  private static final long STEP_BYTES_MAX = 64 << 10;
+
+  /** The rest of the last step is wasted, so a small read takes small steps. */
+  private static final int STEPS_MIN = 16;
+
   private final RocksFiles files;
   private final RowBuffers buffers = new RowBuffers();
 
@@ -45,7 +54,7 @@ final class EntryReader {
    */
   List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers into) {
     try (HeaderTable headers = new HeaderTable(files, groupId);
-        LogRows rows = new LogRows(groupId, toIndex, headers.backlog())) {
+        LogRows rows = new LogRows(groupId, toIndex, maxBytes, headers.backlog())) {
       List<Entry> entries = new ArrayList<>();
       long costBytes = 0;
       for (long index = fromIndex;
@@ -155,15 +164,17 @@ final class EntryReader {
 
     private final long groupId;
     private final long toIndex;
+    private final long stepBytes;
     private final Backlog backlog;
     private @Nullable Opened opened;
     private ByteBuffer buffer = buffers.take();
     private long nextIndex = -1;
 
-    LogRows(long groupId, long toIndex, Backlog backlog) {
+    LogRows(long groupId, long toIndex, long maxBytes, Backlog backlog) {
       this.backlog = backlog;
       this.groupId = groupId;
       this.toIndex = toIndex;
+      this.stepBytes = Math.max(1, Math.min(maxBytes / STEPS_MIN, STEP_BYTES_MAX));
     }
 
     /** The value is valid until the next call. */
@@ -174,7 +185,7 @@ final class EntryReader {
       }
       if (opened == null) {
         Slice bound = new Slice(Keys.entry(groupId, toIndex + 1));
-        ReadOptions options = upTo(bound);
+        ReadOptions options = upTo(bound).setReadaheadSize(stepBytes);
         opened = new Opened(bound, options, files.db().newIterator(files.log(groupId), options));
       }
       RocksIterator rows = opened.rows();
@@ -233,7 +244,7 @@ final class EntryReader {
       checkStatus(rows, groupId, index);
       throw StoreErrors.corrupt(groupId, index, "entry is missing");
     }
-    long found = Keys.indexOfEntry(rows.key());
+    long found = Keys.indexOfEntry(RowBuffers.entryKey(rows));
     if (found != index) {
       throw StoreErrors.corrupt(groupId, index, "entry is missing, the next one is " + found);
     }

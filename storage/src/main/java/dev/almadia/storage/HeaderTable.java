@@ -147,11 +147,11 @@ final class HeaderTable implements AutoCloseable {
       checkStatus(index);
       throw missing(groupId, index);
     }
-    if (!Arrays.equals(rows.key(), key)) {
+    if (!Arrays.equals(RowBuffers.entryKey(rows), key)) {
       throw missing(groupId, index);
     }
     nextIndex = index + 1;
-    return decode(rows.value(), groupId, index);
+    return decode(RowBuffers.header(rows), groupId, index);
   }
 
   /** The backlog that belongs to these headers. */

@@ -2,6 +2,7 @@
 package dev.almadia.storage;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.concurrent.ArrayBlockingQueue;
 import org.rocksdb.RocksIterator;
 
@@ -45,5 +46,18 @@ final class RowBuffers {
       bytes = rows.value(into);
     }
     return into.position(0).limit(bytes);
+  }
+
+  /** The iterator's key in log or headers. JNI fills an array much faster than it makes one. */
+  static byte[] entryKey(RocksIterator rows) {
+    byte[] key = new byte[Keys.ENTRY_KEY_BYTES];
+    return rows.key(key) == key.length ? key : rows.key();
+  }
+
+  /** The iterator's value in headers. */
+  static byte[] header(RocksIterator rows) {
+    byte[] row = new byte[HeaderCodec.ROW_BYTES + JournalPlace.BYTES];
+    int bytes = rows.value(row);
+    return bytes <= row.length ? Arrays.copyOf(row, bytes) : rows.value();
   }
 }
