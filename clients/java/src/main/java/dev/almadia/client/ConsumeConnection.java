@@ -26,6 +26,7 @@ final class ConsumeConnection {
 
   private final BrokerConnections.Target target;
   private final ClientCall<ConsumeRequest, OpaqueConsumeResponse> call;
+  private final MessageRequests requests;
 
   // Written on a gRPC thread, read by a timer.
   private volatile long heardNanos = System.nanoTime();
@@ -36,6 +37,7 @@ final class ConsumeConnection {
   private ConsumeConnection(BrokerConnections.Target target) {
     this.target = target;
     this.call = target.streams().newCall(OpaqueMethods.CONSUME, CallOptions.DEFAULT);
+    this.requests = new MessageRequests(call);
   }
 
   static ConsumeConnection open(
@@ -44,7 +46,7 @@ final class ConsumeConnection {
     made.call.start(made.new Inbound(listener), new Metadata());
     made.send(ConsumeRequest.newBuilder().setOpen(opening));
     // What comes is bounded by the credit that the consumer gives.
-    made.call.request(1);
+    made.requests.begin();
     return made;
   }
 
@@ -85,7 +87,7 @@ final class ConsumeConnection {
     public void onMessage(OpaqueConsumeResponse message) {
       heardNanos = System.nanoTime();
       listener.received(ConsumeConnection.this, message);
-      call.request(1);
+      requests.received();
     }
 
     @Override

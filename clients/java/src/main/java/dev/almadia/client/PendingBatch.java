@@ -29,6 +29,9 @@ final class PendingBatch {
   /** When its first record was added, or when it was sealed in a transaction; System.nanoTime. */
   long createdNanos;
 
+  /** The start of its linger, which leaves out a wait for room; System.nanoTime. */
+  final long openedNanos = System.nanoTime();
+
   /** The transaction that it is staged for; null if none. */
   @Nullable Receipts transaction;
 

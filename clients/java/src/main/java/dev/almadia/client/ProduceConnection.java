@@ -41,11 +41,9 @@ final class ProduceConnection {
     void ended(ProduceConnection from, AlmadiaException failure);
   }
 
-  /** Messages are requested in steps, because each request wakes gRPC's event loop. */
-  private static final int REQUEST_STEP = 32;
-
   private final BrokerConnections.Target target;
   private final ClientCall<OpaqueProduceStreamRequest, ProduceStreamResponse> call;
+  private final MessageRequests requests;
   private final RequestSentTracer sent;
   private final long openedNanos = System.nanoTime();
   // Written on a gRPC thread, read under the producer's lock.
@@ -64,6 +62,7 @@ final class ProduceConnection {
       RequestSentTracer sent) {
     this.target = target;
     this.call = call;
+    this.requests = new MessageRequests(call);
     this.sent = sent;
   }
 
@@ -81,7 +80,7 @@ final class ProduceConnection {
             sent);
     made.call.start(made.new Inbound(listener), new Metadata());
     made.call.sendMessage(OpaqueProduceStreamRequest.newBuilder().setOpen(opening).build());
-    made.call.request(2 * REQUEST_STEP);
+    made.requests.begin();
     return made;
   }
 
@@ -164,7 +163,6 @@ final class ProduceConnection {
 
   private final class Inbound extends ClientCall.Listener<ProduceStreamResponse> {
     private final Listener listener;
-    private long received;
 
     Inbound(Listener listener) {
       this.listener = listener;
@@ -195,9 +193,7 @@ final class ProduceConnection {
           // A message of a newer server.
         }
       }
-      if (++received % REQUEST_STEP == 0) {
-        call.request(REQUEST_STEP);
-      }
+      requests.received();
     }
 
     @Override

@@ -609,9 +609,7 @@ public final class Producer implements AutoCloseable {
               .takeExpired(clock, options.deliveryTimeout().toNanos())
               .forEach(
                   given -> fail(given, ProducerErrors.expired(options.deliveryTimeout(), last)));
-          routes.tick(
-              ProducerErrors.notSent(
-                  Status.Code.CANCELLED, "the broker no longer leads any of the partitions"));
+          routes.tick();
         });
   }
 

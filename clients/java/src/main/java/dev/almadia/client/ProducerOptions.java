@@ -10,8 +10,9 @@ import java.util.regex.Pattern;
  * Settings of a {@link Producer}. Immutable.
  *
  * @param batchBytes the size at which a batch is sent; 1 byte to 10 MiB
- * @param linger how long a smaller batch waits for more records; 0 to 1 min. It waits longer while
- *     earlier partial batches are unacknowledged: at most two rounds of them are in flight
+ * @param linger how long a smaller batch waits for more records; 0 to 1 min. Younger batches leave
+ *     with it. It waits longer while earlier partial batches are unacknowledged: at most two rounds
+ *     of them are in flight
  * @param bufferBytes limit on unacknowledged bytes, beyond which {@code send} blocks; from
  *     batchBytes to 1 GiB
  * @param ackTimeout how long a sent batch may go unacknowledged before its stream is abandoned;

@@ -2,6 +2,7 @@
 package dev.almadia.client;
 
 import dev.almadia.v1.PartitionLeader;
+import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,9 +130,10 @@ final class ProducerRoutes {
 
   /**
    * Starts a round on each lane that accepts one ({@link ProducerLane#takesRound}), and returns the
-   * given partitions that use those lanes. Records that the server routes use the home lane.
+   * given partitions that use those lanes and are not held. Records that the server routes use the
+   * home lane.
    */
-  List<Integer> takeRound(Collection<Integer> partitions) {
+  List<Integer> takeRound(Collection<Integer> partitions, IntPredicate isHeld) {
     Set<ProducerLane> free = new HashSet<>();
     if (home.takesRound()) {
       free.add(home);
@@ -148,7 +151,7 @@ final class ProducerRoutes {
     for (Integer partition : partitions) {
       Route route = partition == RecordAccumulator.NONE ? null : routeOf(partition);
       ProducerLane lane = route == null ? home : route.lane;
-      if ((route == null || route.next == null) && free.contains(lane)) {
+      if ((route == null || route.next == null) && free.contains(lane) && !isHeld.test(partition)) {
         taken.add(partition);
         takers.add(lane);
       }
@@ -342,7 +345,7 @@ final class ProducerRoutes {
   }
 
   /** Looks after all lanes; closes those that nobody uses any more. */
-  void tick(AlmadiaException unused) {
+  void tick() {
     home.tick();
     if (direct.isEmpty()) {
       return;
@@ -354,7 +357,9 @@ final class ProducerRoutes {
         each.usedNanos = nowNanos;
       } else if (each.isLeft || clock.nanosSince(each.usedNanos) > UNUSED_NANOS) {
         direct.remove(each.lane.where());
-        each.lane.close(unused);
+        each.lane.close(
+            ProducerErrors.notSent(
+                Status.Code.CANCELLED, "the broker no longer leads any of the partitions"));
       }
     }
   }

@@ -4,7 +4,7 @@ package dev.almadia.client;
 import dev.almadia.v1.Record;
 import io.grpc.Status;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * queues it in {@link ProducerRoutes}, which fixes its order. The producer serializes it later,
  * outside the lock.
  *
+ * <p>The linger of all open batches ends with that of the oldest. They then share one timer, and
+ * one write, sync and response of each broker.
+ *
  * <p>A transaction's batches have no linger. Nobody reads them before the commit, which seals them,
  * and each batch takes one of the commit's limited receipts.
  */
@@ -38,8 +41,8 @@ final class RecordAccumulator {
   private final Consumer<Runnable> underLock;
   private final StickyPartitioner keyless = new StickyPartitioner();
 
-  /** The open batch of each slot. */
-  private final Map<Integer, PendingBatch> building = new HashMap<>();
+  /** The open batch of each slot, the oldest first. */
+  private final Map<Integer, PendingBatch> building = new LinkedHashMap<>();
 
   /** Slots whose linger has expired; a subset of the keys of building. */
   private final Set<Integer> lingered = new LinkedHashSet<>();
@@ -50,8 +53,14 @@ final class RecordAccumulator {
   /** Whether the last batch was one record whose linger expired, with no other record waiting. */
   private boolean wasAlone;
 
+  /** Whether a timer is set for the oldest linger. */
+  private boolean lingerAwaited;
+
   /** Whether a timer is set to offer the lingered slots to their lanes again. */
   private boolean roundAwaited;
+
+  /** When a batch was last sealed; System.nanoTime. */
+  private long sealedNanos = System.nanoTime();
 
   /** The topic's partition count; 0 until a broker reports it. */
   private int partitions;
@@ -108,7 +117,7 @@ final class RecordAccumulator {
   /**
    * Adds a record to its partition's batch.
    *
-   * @return true if no batch was opened or sealed, so the lanes have no new work
+   * @return true if no batch was sealed or became due, so the lanes have no new work
    */
   boolean append(EarlyRecords.Early given) {
     Integer partition = given.partition();
@@ -123,10 +132,10 @@ final class RecordAccumulator {
     if (batch == null) {
       batch =
           new PendingBatch(slot == NONE ? null : slot, given.sinceNanos(), options.compression());
-      building.put(slot, batch);
       if (transaction == null) {
-        lingerFor(batch, slot);
+        lingerFor(slot);
       }
+      building.put(slot, batch);
     }
     if (given.sinceNanos() - batch.createdNanos < 0) {
       // The record has waited for room, which counts toward its deadline.
@@ -142,7 +151,7 @@ final class RecordAccumulator {
     if (batch.bytes() >= limits.batchBytes()) {
       seal(slot);
     }
-    return batch.count() > 1 && sealed.isEmpty();
+    return sealed.isEmpty() && (batch.count() > 1 || !lingered.contains(slot));
   }
 
   /** Chooses a partition for a record; NONE leaves the choice to the server. */
@@ -177,28 +186,43 @@ final class RecordAccumulator {
    * Uses the timer even with zero linger: records sent before it fires join the batch. While
    * records come alone, that hop to the timer's thread only costs time.
    */
-  private void lingerFor(PendingBatch batch, int slot) {
-    if (wasAlone && options.linger().isZero() && !timer.isShutdown()) {
-      lingered.add(slot);
-      return;
-    }
-    try {
-      var unused =
-          timer.schedule(
-              () -> lingerOver(batch, slot), options.linger().toNanos(), TimeUnit.NANOSECONDS);
-    } catch (RejectedExecutionException e) {
-      building.remove(slot, batch);
+  private void lingerFor(int slot) {
+    if (timer.isShutdown()) {
       throw ProducerErrors.notSent(Status.Code.CANCELLED, "the client is closed");
+    }
+    if (wasAlone && options.linger().isZero()) {
+      lingered.add(slot);
+    } else if (!lingerAwaited) {
+      lingerAwaited = maybeSchedule(this::checkLinger, options.linger().toNanos());
     }
   }
 
-  private void lingerOver(PendingBatch batch, int slot) {
-    underLock.accept(
-        () -> {
-          if (building.get(slot) == batch) {
-            lingered.add(slot);
-          }
-        });
+  /** The batch that set the timer may have filled up since. The next oldest then decides. */
+  private void checkLinger() {
+    lingerAwaited = false;
+    for (Map.Entry<Integer, PendingBatch> open : building.entrySet()) {
+      if (transaction == null && !lingered.contains(open.getKey())) {
+        long leftNanos =
+            options.linger().toNanos() - (System.nanoTime() - open.getValue().openedNanos);
+        if (leftNanos > 0) {
+          lingerAwaited = maybeSchedule(this::checkLinger, leftNanos);
+        } else {
+          lingered.addAll(building.keySet());
+        }
+        return;
+      }
+    }
+  }
+
+  /** Returns false if the client is closed. Nothing is sent any more then. */
+  private boolean maybeSchedule(Runnable step, long delayNanos) {
+    try {
+      var unused = timer.schedule(() -> underLock.accept(step), delayNanos, TimeUnit.NANOSECONDS);
+      return true;
+    } catch (RejectedExecutionException e) {
+      lingered.clear();
+      return false;
+    }
   }
 
   private void seal(int slot) {
@@ -210,37 +234,31 @@ final class RecordAccumulator {
         batch.createdNanos = System.nanoTime();
       }
       wasAlone = false;
-      keyless.completed(slot, batch, System.nanoTime());
+      sealedNanos = System.nanoTime();
+      keyless.completed(slot, batch, sealedNanos);
       sealed.add(batch);
       routes.add(batch);
     }
   }
 
-  /** Seals the lingered batches whose lanes accept a round. Sets a timer for the others. */
+  /**
+   * Seals the lingered batches whose lanes accept a round. The others need a timer only shortly
+   * after a seal. Later, only an event of a stream can free a lane.
+   */
   void sealLingered() {
-    if (!lingered.isEmpty()) {
-      long nowNanos = System.nanoTime();
-      List<Integer> round =
-          routes.takeRound(
-              lingered.stream().filter(slot -> !keyless.isHeld(slot, nowNanos)).toList());
-      if (!round.isEmpty()) {
-        boolean isAlone = building.size() == 1 && building.values().iterator().next().count() == 1;
-        round.forEach(this::seal);
-        wasAlone = isAlone;
-      }
+    if (lingered.isEmpty()) {
+      return;
     }
-    if (!lingered.isEmpty() && !roundAwaited) {
-      roundAwaited = true;
-      try {
-        var unused =
-            timer.schedule(
-                () -> underLock.accept(() -> roundAwaited = false),
-                InFlightBatches.ROUND_WAIT_MS,
-                TimeUnit.MILLISECONDS);
-      } catch (RejectedExecutionException e) {
-        // The client is closed: nothing is sent any more.
-        lingered.clear();
-      }
+    long nowNanos = System.nanoTime();
+    List<Integer> round = routes.takeRound(lingered, slot -> keyless.isHeld(slot, nowNanos));
+    if (!round.isEmpty()) {
+      boolean isAlone = building.size() == 1 && building.values().iterator().next().count() == 1;
+      round.forEach(this::seal);
+      wasAlone = isAlone;
+    }
+    long waitNanos = TimeUnit.MILLISECONDS.toNanos(InFlightBatches.ROUND_WAIT_MS);
+    if (!lingered.isEmpty() && !roundAwaited && nowNanos - sealedNanos < waitNanos) {
+      roundAwaited = maybeSchedule(() -> roundAwaited = false, waitNanos);
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -249,6 +250,41 @@ class DirectProducerTest {
       assertThat(given.get(8)).isNotDone();
     }
     assertThat(home.named).hasSize(6);
+  }
+
+  @Test
+  void theBatchesOfAllPartitionsShareOneLingerTimer() throws Exception {
+    var timer = new ScheduledThreadPoolExecutor(1);
+    try (var server = new ScriptedServer(home);
+        var brokers = clock.connections(server)) {
+      var context =
+          new ProducerContext(brokers, timer, "t", DIRECT.withLinger(Duration.ofMinutes(1)));
+      var accumulator =
+          new RecordAccumulator(context, new BatchLimits("t", 100, clock), null, Runnable::run);
+      for (int partition = 0; partition < 100; partition++) {
+        accumulator.append(
+            new EarlyRecords.Early(record("v"), partition, 10, 0, new CompletableFuture<>()));
+      }
+
+      assertThat(timer.getQueue()).hasSize(1);
+    } finally {
+      timer.shutdownNow();
+    }
+  }
+
+  @Test
+  void aBatchLeavesAlthoughTheOneThatSetTheTimerHasFilledUp() throws Exception {
+    home.partitions = 2;
+    int room = 2 * (record("v0").getSerializedSize() + Producer.SET_FRAME_BYTES);
+    try (var server = new ScriptedServer(home);
+        var client = clock.client(server);
+        var producer =
+            client.producer("t", DIRECT.withBatchBytes(room).withLinger(Duration.ofMillis(200)))) {
+      producer.send(record("v0"), 0);
+      assertThat(producer.send(record("v1"), 0)).succeedsWithin(HANG);
+
+      assertThat(producer.send(record("v2"), 1)).succeedsWithin(HANG);
+    }
   }
 
   private static int partition(String key) {
