@@ -46,8 +46,8 @@ def side_of(text):
 
 def store(side: Almadia, gigabytes: float) -> None:
     """Writes records that stay for the whole run: half in payload files, and half in table files."""
-    for name in ("1KiB-16p-128KiB", "1KiB-16p-16KiB"):
-        load = LOADS[name]
+    for name, batch in (("payloads", 128 << 10), ("tables", 8 << 10)):
+        load = {**LOADS["1KiB-16p-128KiB"], "batch": batch}
         side.create(f"stored-{name}", load["partitions"], True)
         side.produce(f"stored-{name}", load, int(gigabytes * 1e9 / 2 / load["record"]))
 

@@ -23,12 +23,12 @@ from warm_client import use_java  # noqa: E402
 GIB = 1024 * MIB
 PARTITIONS = 64
 # Each topic's share of the data, and the size of its batches. Its limit keeps a broker from merging them.
-TOPICS = {"tables": (0.8, 24 * KIB), "payloads": (0.2, 128 * KIB)}
+TOPICS = {"tables": (0.8, 8 * KIB), "payloads": (0.2, 128 * KIB)}
 STARTS = 3
 SECONDS = 15
 METHOD = f"""\
 Each size gets one new broker with the default settings, and two topics of {PARTITIONS} partitions. Four fifths of the data come in batches
-of 24 KiB, which make the most table files. The rest goes to payload files. The data leaves the page cache before each start and read.
+of 8 KiB, which go to table files. The rest goes to payload files. The data leaves the page cache before each start and read.
 The start is the median of {STARTS}, each after more writes. The scrub runs for {SECONDS} s without a limit. Retention removes half of the
 data. Latencies are those of 10 MB/s."""
 

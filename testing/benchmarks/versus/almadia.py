@@ -18,12 +18,19 @@ from certificates import Certificates  # noqa: E402
 from cluster import wait_until  # noqa: E402
 from kafka import fetch  # noqa: E402
 from kafka_cluster import KafkaCluster, call_json  # noqa: E402
-from languages import class_path  # noqa: E402
-from warm_client import CLASSES, WarmClient  # noqa: E402
+import languages  # noqa: E402
+from warm_client import CLASSES, WarmClient, arguments  # noqa: E402
 
 
 def figures(client):
     return json.loads(re.search(r"^{.*^}", client.output(), re.MULTILINE | re.DOTALL)[0])
+
+
+def class_path():
+    """The jars of the distribution that ALMADIA names, or else the checkout's classes."""
+    jars = sorted(pathlib.Path(ALMADIA).resolve().parent.glob("../lib/*.jar"))
+    is_distribution = any(jar.name.startswith("almadia-") for jar in jars)
+    return ":".join(map(str, jars)) if is_distribution else languages.class_path()
 
 
 @functools.cache
@@ -119,6 +126,14 @@ class Almadia:
         rate = told["recordsPerSecond"] if latency["max"] else 0
         return {"rate": rate, "p50": latency["p50"], "p99": latency["p99"], "p99.9": latency["p99.9"], "max": latency["max"],
                 "started": told["startMillis"] / 1000}
+
+    def start_producers(self, topic, load):
+        return self.writer.start("GrpcSender", topic, self.cluster.servers(), *arguments(load))
+
+    def stored_batches(self, topic):
+        """The entries of the partitions' logs."""
+        partitions = self.call("TopicService/ListPartitions", {"topic": topic})["partitions"]
+        return sum(int(each.get("commitIndex", 0)) for each in partitions)
 
     def start_unbatched(self, topic, *args):
         partitions = self.call("TopicService/ListPartitions", {"topic": topic})["partitions"]

@@ -2,10 +2,12 @@
 """Three Kafka brokers in KRaft mode, each also a controller, from the published artifacts; its own load tools, but for fixed rates."""
 
 import functools
+import os
 import pathlib
 import random
 import re
 import string
+import struct
 import subprocess
 import sys
 import time
@@ -14,7 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from measure import Failed  # noqa: E402
 from cluster import free_ports  # noqa: E402
-from warm_client import WarmClient  # noqa: E402
+from warm_client import WarmClient, arguments  # noqa: E402
 
 # As kafka-run-class.sh and kafka-server-start.sh of the distribution set them.
 JVM = ["-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
@@ -124,6 +126,12 @@ class KafkaClients:
         return {"rate": float(rate), "p50": float(p50), "p99": float(p99), "p99.9": float(p999), "max": float(longest),
                 "started": producer.last - records / float(rate)}
 
+    def start_producers(self, topic, load):
+        """The client's defaults are acks=all and idempotence. A load without a batch size changes no default."""
+        options = [f"batch.size={load['batch']}", f"linger.ms={load.get('linger', 5)}"] if "batch" in load else []
+        options += TUNED_CLIENT if options and self.tuned else []
+        return self.writer.start("KafkaSender", topic, self.servers(), *arguments(load), *options, *self.security)
+
     def start_unbatched(self, *args):
         return self.writer.start("UnbatchedKafka", *args, self.servers())
 
@@ -169,6 +177,7 @@ class Kafka(KafkaClients):
         self.processes = []
 
     def administer(self, *args):
+        self.admin.recover()
         self.admin.start("KafkaAdmin", ";".join([f"bootstrap.servers={self.servers()}", *self.security]), *args).output()
 
     def create(self, topic, partitions, synced):
@@ -176,6 +185,16 @@ class Kafka(KafkaClients):
 
     def delete(self, topic):
         self.administer("delete", topic)
+
+    def stored_batches(self, topic):
+        """Counts them in one broker's files. A batch begins with its offset and its length."""
+        count = 0
+        for path in self.directory.glob(f"data-1/{topic}-[0-9]*/*.log"):
+            with open(path, "rb", buffering=0) as file:
+                while head := file.read(12):
+                    file.seek(struct.unpack(">qi", head)[1], os.SEEK_CUR)
+                    count += 1
+        return count
 
     def start(self):
         voters = ",".join(f"{b}@127.0.0.1:{self.ports[2 + b]}" for b in (1, 2, 3))

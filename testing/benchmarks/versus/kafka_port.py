@@ -21,6 +21,9 @@ class KafkaPort(KafkaClients):
     def delete(self, topic: str) -> None:
         self.almadia.delete(topic)
 
+    def stored_batches(self, topic: str) -> int:
+        return self.almadia.stored_batches(topic)
+
     def wait_ready(self) -> None:
         self.almadia.wait_ready()
 

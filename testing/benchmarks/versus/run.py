@@ -17,11 +17,14 @@ import subprocess
 import sys
 import tempfile
 import time
+import traceback
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 import measure  # noqa: E402
 import restart  # noqa: E402
+import threads  # noqa: E402
+import volume  # noqa: E402
 from almadia import Almadia  # noqa: E402
 from chart import bars  # noqa: E402
 from kafka import Kafka  # noqa: E402
@@ -32,7 +35,10 @@ from warm_client import use_java  # noqa: E402
 
 PORT = "almadia-kafka-port"
 TUNED = "kafka-tuned"
-QUICK = ("unbatched-32", "unbatched-1000", "5-groups", "100B-16p-128KiB", "new-jvm-100B", "cached-16p", "sustained")
+QUICK = ("unbatched-32", "unbatched-1000", "5-groups", "100B-16p-128KiB", "new-jvm-100B", "defaults-16p", "keyed-100p",
+         "backlog-100p", "cached-16p", "5000/s-100p", "sustained")
+# With --cap, these kinds of load run once more.
+CAPPED = ("unbatched", "produce", "read", "drain")
 TLS = ("1KiB-16p-128KiB", "cached-16p")
 WARM_SECONDS = 300
 QUICK_WARM_SECONDS = 110
@@ -44,8 +50,12 @@ HEADLINES = (
     ("unbatched-1000", "1,000 such producers", "rate"),
     ("100B-16p-128KiB", "batched records of 100 bytes", "rate"),
     ("sustained", f"batched records of 1 KiB, for {SUSTAINED_SECONDS} s", "rate"),
+    ("defaults-16p", "records of 1 KiB, with each client's defaults", "rate"),
+    ("keyed-100p", "10 producers with keys, 100 partitions", "rate"),
+    ("5000/s-100p", "p99 from producer to consumer, at 5,000 records/s with keys, 100 partitions", "p99"),
     ("5-groups", "p99 from producer to five groups, at 500 records/s", "p99"),
     ("cached-16p", "read records of 1 KiB from the page cache", "rate"),
+    ("backlog-100p", "read a backlog of 4 KiB batches from the disk, 100 partitions", "rate"),
 )
 TITLES = {
     "unbatched": "Unbatched writes",
@@ -55,6 +65,7 @@ TITLES = {
     "follow": "Produce at full speed with one tailing consumer",
     "cached": "Read data again, from the page cache",
     "read": "Read old data once, from the disk",
+    "drain": "Read a backlog while a producer goes on, with the producer's latency",
 }
 
 
@@ -88,7 +99,8 @@ def headlines(results):
     rows = [[text, *shown(results[load], field)] for load, text, field in HEADLINES if load in results]
     kafka = "The last column has the better of a default and a tuned Kafka" if "kafka" in next(iter(results.values())) else "Kafka is tuned"
     return [f"Three warm brokers and their client share one machine. Almadia syncs every record on a quorum, and Kafka does not sync. {kafka}. "
-            "Topics have 16 partitions.", table(["load", "Almadia", "Almadia with Kafka's client", "Kafka"], rows)]
+            "Topics have 16 partitions, unless the row says otherwise.",
+            table(["load", "Almadia", "Almadia with Kafka's client", "Kafka"], rows)]
 
 
 def demands(results, ratios):
@@ -107,6 +119,14 @@ def demands(results, ratios):
         demand(port + "{}", "100B-16p-128KiB", "rate", 1.2, who=who)
         demand(port + "brokers' processor time, {}", "5-groups", "brokerMsPerMb", 1, most=True, who=who)
         demand(port + "p99 of {}", "5-groups", "p99", 1, most=True, who=who)
+        demand(port + "{}", "keyed-100p", "rate", 2, who=who)
+        demand(port + "p99 of {}", "keyed-100p", "p99", 0.5, most=True, who=who)
+        demand(port + "p99 of {}", "5000/s-100p", "p99", 0.5, most=True, who=who)
+        demand(port + "{}", "defaults-16p", "rate", 1.5, who=who)
+        demand(port + "brokers' processor time, {}", "backlog-100p", "brokerMsPerMb", 3, most=True, who=who)
+    for load in ("keyed-100p", "backlog-100p"):
+        demand("{}, against the Kafka port", load, "rate", 1, PORT)
+    demand("p99 of {}, against the Kafka port", "5000/s-100p", "p99", 1, PORT, most=True)
     demand("client's processor time, {}", "100B-16p-128KiB", "clientMsPerMb", 1.1, most=True)
     for load in ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "100B-1p-128KiB", "100B-16p-128KiB", "1KiB-1000p-128KiB"):
         demand("brokers' processor time, produce {}", load, "brokerMsPerMb", 1, most=True)
@@ -122,8 +142,10 @@ def demands(results, ratios):
         ratio = median(ours, "p50") / median(ours, "syncMs")
         rows.append((f"p50 at 500/s, against an append and fdatasync of 4 KiB ({median(ours, 'syncMs'):.2f} ms)", f"{ratio:.2f}×", "at most 3×",
                      "yes" if ratio <= 3 else "**no**"))
-    for load in (name for name in results if LOADS[name]["kind"] in ("follow", "cached", "read")):
+    for load in (name for name in results if LOADS[name]["kind"] in ("follow", "cached", "read", "drain")):
         demand("consume {}, against Kafka", load, "rate", 1)
+        if "batchRecords" in LOADS[load]:
+            continue
         demand("brokers' processor time, consume {}", load, "brokerMsPerMb", 2, most=True)
         demand("Kafka port: brokers' processor time, {}", load, "brokerMsPerMb", 1.5, most=True, who=PORT)
     if {"1KiB-16p-128KiB", "1KiB-1000p-128KiB"} <= set(results):
@@ -181,11 +203,12 @@ def load_table(kind, results):
                 row += [f"{median(runs, 'p50'):.1f}", f"{median(runs, 'p99'):.1f}"]
                 row += [*([] if counts else [spread(runs, "p99")]), f"{median(runs, 'max'):.0f}"]
                 row += [] if counts else [f"{median(runs, 'syncMaxMs'):.0f}"]
-            rows.append([*row, *(micros(median(runs, cpu), LOADS[name]) for cpu in ("brokerMsPerMb", "brokerJitMsPerMb", "clientMsPerMb")), ratio])
-    latency = {**dict.fromkeys(("produce", "unbatched", "sustained"), ["p50 ms", "p99 ms", "max ms"]),
+            row += [micros(median(runs, cpu), LOADS[name]) for cpu in ("brokerMsPerMb", "brokerJitMsPerMb", "clientMsPerMb")]
+            rows.append([*row, *volume.cells(runs), ratio])
+    latency = {**dict.fromkeys(("produce", "unbatched", "sustained", "drain"), ["p50 ms", "p99 ms", "max ms"]),
                "latency": ["p50 ms", "p99 ms", "spread", "max ms", "disk's longest sync, ms"]}.get(kind, [])
     throughput = ["records/s", "spread"] if counts else []
-    return table(["load", "system", *throughput, *latency, "brokers' CPU", "of that, compilers", "client's CPU",
+    return table(["load", "system", *throughput, *latency, "brokers' CPU", "of that, compilers", "client's CPU", *volume.COUNTS.values(),
                   "Almadia / this" + ("" if counts else " (p99)")], rows)
 
 
@@ -219,20 +242,23 @@ def soak_table(results, later):
     return table(["load", "figure", "Almadia before", "Almadia after", "Kafka before", "Kafka after"], rows)
 
 
-def report(facts, results, soak, warm_up, appends, args, rolls=None):
+def report(facts, results, soak, warm_up, appends, args, capped, failed, rolls=None):
     soaked, later = soak
     files = charts(results)
     text = ["# Almadia compared with Kafka", *headlines(results), measure.facts(facts),
             f"Medians of {args.rounds} runs of about {args.seconds} s each, or longer as the method says, in turns"
             + (". " if args.quick else f"; {args.rounds + LATENCY_ROUNDS_MORE} runs at fixed rates. ") +
-            "Processor time is in µs for each record.",
+            "Processor time is in µs for each record. The disk's bytes and requests are for each record too. Both are sums of three brokers.",
             "See the [method](../../testing/benchmarks/README.md#comparison-with-kafka) and the "
             "[profiles](../../broker-server/design/performance.md)."]
+    text += [f"**These runs failed: {', '.join(failed)}.**"] if failed else []
     for kind, title in TITLES.items():
         if any(LOADS[load]["kind"] == kind for load in results):
             text += ["## " + title, load_table(kind, results)]
             text += [disk_shares(results[kind])] if kind == "sustained" else []
             text += ["![latency](latency.svg)"] if kind == "latency" else ["![throughput](throughput.svg)"] if kind == "produce" else []
+    text += volume.section(capped, volume.can_cap()) if capped else []
+    text += threads.section({name: systems for name, systems in results.items() if LOADS[name]["kind"] != "latency"})
     if later:
         written = (f"Almadia took {sum(run['records'] for run in soaked) * KIB / 1e9:,.0f} GB more at full speed, in {len(soaked)} runs with "
                    f"{spread(soaked, 'rate')} records/s. " if soaked else "")
@@ -247,7 +273,12 @@ def report(facts, results, soak, warm_up, appends, args, rolls=None):
     text += [f"The JIT compilers took {compilers:.0f} % of a core in the median run. The kernel and other programs took "
              f"{statistics.median(others):.0f} %, and at most {max(others):.0f} %."]
     runs = {**results, **({"soak": {"almadia": soaked}} if soaked else {}), **{f"{name} after the soak": systems for name, systems in later.items()}}
+    runs |= {f"{name} for the cap": {who: [run] for who, run in systems.items()} for name, systems in capped.items()}
     return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(runs, indent=1) + "\n", **files}
+
+
+def time_out(*_):
+    raise measure.Failed("the load took longer than --load-timeout")
 
 
 def main():
@@ -258,6 +289,10 @@ def main():
     parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
     parser.add_argument("--warm", type=int,
                         help=f"longest warm-up of each system, in seconds (default {WARM_SECONDS}; quick {QUICK_WARM_SECONDS})")
+    parser.add_argument("--load-warm", type=int, metavar="SECONDS",
+                        help="longest warm-up of each system before each load; it also drops the waits for a quiet disk")
+    parser.add_argument("--load-timeout", type=int, default=0, metavar="SECONDS", help="give up a load after this time, and run the next")
+    parser.add_argument("--cap", action="store_true", help="repeat writes and reads from the disk once under a cloud volume's cap")
     parser.add_argument("--soak", type=int, default=30, help="minutes of load on Almadia after which some loads are repeated; 0 for none")
     parser.add_argument("--java", default="", metavar="HOME", help="the JDK for both systems (default: the newest in /usr/lib/jvm)")
     parser.add_argument("--load", action="append", choices=LOADS, help="only these (default: all)")
@@ -273,16 +308,19 @@ def main():
     if args.warm is None:
         args.warm = QUICK_WARM_SECONDS if args.quick else WARM_SECONDS
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    signal.signal(signal.SIGALRM, time_out)
     subprocess.run([measure.ALMADIA, "--version"], check=True)  # Builds with the usual JDK.
     use_java(args.java)
     begun = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="almadia-versus-") as directory:
         measure.need_space(directory, 50 if "sustained" in (args.load or LOADS) else 20)
+        if args.cap and not volume.counts(pathlib.Path(directory)):
+            parser.error("--cap needs a TMPDIR on a block device")
         almadia = Almadia(f"{directory}/almadia", args.prepared, tls=args.tls)
         kafka = Kafka(f"{directory}/tuned", tuned=True, certs=almadia.certs)
         clusters = {"almadia": almadia, TUNED: kafka, **({} if args.quick else {"kafka": Kafka(f"{directory}/kafka")})}
         compared = {**clusters, PORT: KafkaPort(almadia, kafka)}
-        turns = Turns({**compared, "kafka-synced": kafka}, args.rounds, args.seconds, args.quick)
+        turns = Turns({**compared, "kafka-synced": kafka}, args.rounds, args.seconds, args.quick, args.load_warm)
         facts = {**measure.machine(directory), "Kafka": kafka.version(), "links": "TLS" if args.tls else "plain"}
         print(measure.facts(facts), flush=True)
         soaked, later, rolls = [], {}, {}
@@ -291,12 +329,29 @@ def main():
                 cluster.start()
             # The port has the same brokers, which are warm by its turn.
             warm_up = {who: turns.warm(who, args.warm // (4 if who == PORT else 1)) for who in compared}
-            results = {}
-            for name in args.load or LOADS:
-                results[name] = turns.run(name, LOADS[name], [*compared, *LOADS[name].get("also", ())])
+            results, capped, failed = {}, {}, []
+            names = list(args.load or LOADS)
+            for name, following in zip(names, [*names[1:], None]):
+                load = LOADS[name]
+                signal.alarm(args.load_timeout)
+                try:
+                    results[name] = turns.run_and_keep(name, load, [*compared, *load.get("also", ())])
+                    if args.cap and load["kind"] in CAPPED:
+                        capped[name] = {who: turns.capped(name, who, load) if volume.can_cap() else runs[-1]
+                                        for who, runs in results[name].items()}
+                    if not ("batchRecords" in load and "batchRecords" in LOADS.get(following, {})):  # Those share their backlog.
+                        turns.delete_all()
+                    signal.alarm(0)
+                except Exception:
+                    signal.alarm(0)
+                    traceback.print_exc()
+                    failed.append(f"{name} after its rounds" if name in results else name)
+                    turns.recover()
                 print(f"{name} is done after {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
-                if args.out:  # A later failure must not cost the figures so far.
-                    measure.write(args.out, report(facts, results, ([], {}), warm_up, "", args))
+                if args.out and results:  # A later failure must not cost the figures so far.
+                    measure.write(args.out, report(facts, results, ([], {}), warm_up, "", args, capped, failed))
+            if not results:
+                sys.exit("all loads have failed")
             if args.soak:
                 soaked = turns.soak("almadia", args.soak)
                 later = {name: turns.run(name, LOADS[name], ["almadia", TUNED]) for name in REPEATED if name in results}
@@ -309,11 +364,13 @@ def main():
             rolls[TUNED] = restart.roll_kafka(f"{directory}/rolled", median(results["sustained"][TUNED], "rate"), args.warm)
         ratios, appends = log_store(directory) if args.log_store else ({}, "")
     print(f"took {(time.monotonic() - begun) / 60:.1f} minutes", flush=True)
-    files = report(facts, results, (soaked, later), warm_up, appends, args, rolls)
+    files = report(facts, results, (soaked, later), warm_up, appends, args, capped, failed, rolls)
     print(files["versus.md"])
     print("Targets, against the better Kafka:", demands(results, ratios), sep="\n\n")
     if args.out:
         measure.write(args.out, files)
+    if failed:
+        sys.exit(f"these runs failed: {', '.join(failed)}")
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 """The loads, and how several warm clusters run them in turns on one machine."""
 
 import collections
+import contextlib
 import math
 import os
 import pathlib
@@ -9,9 +10,11 @@ import re
 import shutil
 import signal
 import time
-from typing import Any, Sequence
+from typing import Any, Optional, Sequence
 
 import measure
+import threads
+import volume
 from measure import KIB, MIB, WARM
 from warm_client import compiler_seconds, thread_files
 
@@ -30,7 +33,19 @@ UNSYNCED = ("kafka", "kafka-tuned")
 # connections: producers that each wait for one record.
 # groups: consumer groups at the log's end. The latency is then that from producer to consumer.
 # also: further systems that run this load.
+# producers: clients under Producers.java. Without a batch size they have their defaults.
+# keys: each record has one of so many keys, at random.
+# window: records that each producer may have in flight.
+# batchRecords: records in each stored batch of a backlog. The linger is long, so that only a flush sends them.
+# beside: the load that writes to a second topic while the backlog is read.
+KEYED: Load = {"record": KIB, "partitions": 100, "batch": SMALL, "keys": 1_000_000, "producers": 1}
+BACKLOG: Load = {"record": KIB, "partitions": 100, "batch": SMALL, "linger": 1000, "batchRecords": 4, "records": 600_000}
 LOADS: dict[str, Load] = {
+    "defaults-16p": {"kind": "produce", "record": KIB, "partitions": 16, "producers": 1},
+    "keyed-100p": {"kind": "produce", **KEYED, "producers": 10, "window": 1000},
+    "backlog-100p": {"kind": "read", **BACKLOG},
+    "drain-100p": {"kind": "drain", **BACKLOG, "beside": {**KEYED, "rate": 5_000}},
+    "5000/s-100p": {"kind": "latency", **KEYED, "rate": 5_000, "groups": 1},
     "unbatched-32": {"kind": "unbatched", "record": 200, "partitions": 16, "connections": 32, "guess": 3_000},
     "unbatched-1000": {"kind": "unbatched", "record": 200, "partitions": 16, "connections": 1000, "guess": 8_000},
     "sustained": {"kind": "sustained", "record": KIB, "partitions": 16, "batch": BIG, "guess": 100_000},
@@ -60,6 +75,8 @@ LOADS: dict[str, Load] = {
     "new-jvm-500/s": {"kind": "latency", "record": KIB, "partitions": 1, "batch": SMALL, "rate": 500, "linger": 0, "cold": True},
 }
 COLD_SECONDS = 10
+# A backlog's stored batches may differ from their wanted number by this share.
+BATCHES_ERROR_MAX = 0.05
 # Linux writes dirty pages after 30 s, so Kafka's writes reach the disk too.
 SUSTAINED_SECONDS = 40
 # These kinds of load do not fill the page cache. Freeing that memory stalls the disk, and cached records need the room.
@@ -90,8 +107,12 @@ SOAK_RETENTION_BYTES = 64 * MIB
 class Turns:
     """Systems have the methods of `almadia.Almadia`. Several names may share the processes of one cluster."""
 
-    def __init__(self, systems: dict[str, Any], rounds: int, seconds: int, quick: bool = False) -> None:
-        """A quick run warms up only once before each write load, and has no more rounds at fixed rates."""
+    def __init__(self, systems: dict[str, Any], rounds: int, seconds: int, quick: bool = False, load_warm: Optional[int] = None) -> None:
+        """A quick run warms up only once before each write load, and has no more rounds at fixed rates.
+
+        `load_warm` limits each system's warm-up before a load to so many seconds, pauses included. No run then waits for a quiet disk.
+        """
+        self.load_warm = math.inf if load_warm is None else load_warm
         self.quick = quick
         self.systems = systems
         self.rounds = rounds
@@ -100,6 +121,7 @@ class Turns:
         self.page_cache = measure.PageCache()
         self.topics_made = 0
         self.topics: dict[str, str] = {}
+        self.second_topics: dict[str, str] = {}
         self.topic_bytes: dict[str, int] = {}
         # Records/s of the last run, by system and kind of load. They set the length of the next run.
         self.rates: dict[tuple[str, str], float] = {}
@@ -124,7 +146,14 @@ class Turns:
         self.topics_made += 1
         self.topics[who], self.topic_bytes[who] = f"load-{self.topics_made}", 0
         system.create(self.topics[who], load["partitions"], who not in UNSYNCED)
-        if "records" in load:
+        if "batchRecords" in load:
+            before = system.stored_batches(self.topics[who])
+            system.start_producers(self.topics[who], load).output()
+            each = load["records"] / max(1, system.stored_batches(self.topics[who]) - before)
+            print(f"  {who} has stored {each:.2f} records in each batch", flush=True)
+            if abs(each / load["batchRecords"] - 1) > BATCHES_ERROR_MAX:
+                raise measure.Failed(f"the backlog of {who} must have {load['batchRecords']} records in each batch")
+        elif "records" in load:
             system.produce(self.topics[who], load, load["records"])
             if load.get("rolled") and who not in UNSYNCED:
                 system.roll(self.topics[who])
@@ -133,6 +162,8 @@ class Turns:
         """Waits until the disk is free again, because that work would slow the next run."""
         system = self.switch_to(who)
         system.delete(self.topics.pop(who))
+        if who in self.second_topics:
+            system.delete(self.second_topics.pop(who))
         time.sleep(1.2)
         free = 0
         while (now := shutil.disk_usage(system.directory).free) > free + 16 * MIB:
@@ -140,6 +171,22 @@ class Turns:
             if self.page_cache.is_used():
                 self.page_cache.fill()
             time.sleep(0.3)
+
+    def delete_all(self) -> None:
+        for who in list(self.topics):
+            self.delete(who)
+
+    def recover(self) -> None:
+        """Ends what a failed load has left behind."""
+        for system in self.systems.values():
+            for client in system.clients:
+                client.recover()
+        self.running = []
+        for who in list(self.topics):
+            with contextlib.suppress(measure.Failed, OSError):  # The failure may have been its creation.
+                self.delete(who)
+        self.topics.clear()
+        self.second_topics.clear()
 
     def warm(self, who: str, seconds_max: int) -> list[Figures]:
         """Repeats large and small writes until the compilers are done. Returns the figures of the large writes."""
@@ -156,21 +203,35 @@ class Turns:
         return runs
 
     def run(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
+        results = self.run_and_keep(name, load, names)
+        self.delete_all()
+        return results
+
+    def run_and_keep(self, name: str, load: Load, names: Sequence[str]) -> dict[str, list[Figures]]:
+        """Leaves the topics for further runs."""
         if load["kind"] in UNFILLED:
             self.page_cache.empty()
         # A quick run does not warm up for a load whose client is cold anyway.
         for who in () if self.quick and "cold" in load else names:
             end, quiet = self.busy_seconds(who) + self.warm_seconds(load), 0
-            while quiet < QUIET_RUNS and self.busy_seconds(who) < end:
+            if who not in self.topics:
+                self.create(who, load)
+            deadline = time.monotonic() + self.load_warm
+            while quiet < QUIET_RUNS and self.busy_seconds(who) < end and time.monotonic() < deadline:
                 quiet = quiet + 1 if self.once("warm-up", who, load)["compilerCpu"] <= COMPILER_CPU_MAX else 0
         results: dict[str, list[Figures]] = {who: [] for who in names}
         for number in range(self.rounds + (LATENCY_ROUNDS_MORE if load["kind"] == "latency" and not self.quick else 0)):
             # Each second round is reversed, so that no system always finds the disk as the same other one has left it.
             for who in names[::-1] if number % 2 else names:
                 results[who].append(self.from_cache(name, who, load) if load["kind"] == "cached" else self.once(name, who, load))
-        for who in list(self.topics):
-            self.delete(who)
         return results
+
+    def capped(self, name: str, who: str, load: Load) -> Figures:
+        if who not in self.topics:
+            self.create(who, load)
+        system = self.switch_to(who)
+        with volume.capped(system.directory, system.pids()):
+            return self.once(f"{name}, capped", who, load)
 
     def from_cache(self, name: str, who: str, load: Load) -> Figures:
         for _ in range(CACHED_RUNS_MAX):
@@ -182,7 +243,8 @@ class Turns:
         """The longest warm-up before a load. It has at least one run."""
         if load["kind"] == "cached":
             return QUICK_READ_WARM_SECONDS if self.quick else READ_WARM_SECONDS
-        if "connections" in load or "groups" in load or load["record"] < KIB:  # The general warm-up lacks their code.
+        # The general warm-up lacks the code of these loads.
+        if load.keys() & {"connections", "groups", "producers", "batchRecords"} or load["record"] < KIB:
             return QUICK_READ_WARM_SECONDS if self.quick else LOAD_WARM_SECONDS
         return 0.01 if self.quick else LOAD_WARM_SECONDS
 
@@ -201,7 +263,10 @@ class Turns:
     def once(self, name: str, who: str, load: Load) -> Figures:
         if who not in self.topics:
             self.create(who, load)
-        if load["kind"] == "latency" and name != "warm-up":
+        if "beside" in load and who not in self.second_topics:
+            self.second_topics[who] = f"beside-{self.topics[who]}"
+            self.switch_to(who).create(self.second_topics[who], load["beside"]["partitions"], who not in UNSYNCED)
+        if load["kind"] == "latency" and name != "warm-up" and self.load_warm == math.inf:
             measure.await_quiet_disk(self.switch_to(who).directory)
         if "cold" in load:
             return self.in_new_jvm(name, who, load)
@@ -233,7 +298,7 @@ class Turns:
 
     def measured(self, who: str, load: Load, records: int, counted_seconds: int) -> Figures:
         system, topic = self.switch_to(who), self.topics[who]
-        if load["kind"] == "read":
+        if load["kind"] in ("read", "drain"):
             measure.forget(system.directory)
         else:
             measure.settle()
@@ -247,38 +312,66 @@ class Turns:
                     compiler_seconds(system.pids() + client_pids), compiler_seconds(system.pids()), wake_ups(system.pids()),
                     disk_reads(system.pids()))
 
-        uncounted = 0 if "cold" in load else records * WARM // (counted_seconds + WARM)
+        uncounted = uncounted_records(load, records, counted_seconds)
         if "connections" in load:
             system.start_unbatched(topic, records, uncounted, load["connections"], load["record"]).wait_for("ready\n")
         if "groups" in load:
             system.start_groups(topic, records, uncounted, load["groups"]).wait_for("ready\n")
+        if "beside" in load:
+            start_producers(system, self.second_topics[who], load["beside"])
+            measure.settle()
         watch = measure.SyncWatch(system.directory) if load["kind"] == "latency" else None
-        before = clocks()
-        if "records" in load:
-            result = system.read(topic, records)
-        elif load["kind"] == "follow":
-            result = system.follow(topic, load, records)
-        elif "connections" in load:
-            result = {**system.writer.latencies(), "rate": float(system.writer.lines[-2])}
-        else:
-            result = system.produce(topic, load, records, uncounted)
-        if "groups" in load:
-            result.update(system.reader.latencies())
+        disk_before, threads_before, before = volume.counts(system.directory), threads.times(system.pids()), clocks()
+        try:
+            result = apply(system, topic, load, records, counted_seconds)
+        finally:
+            longest_sync = watch.end() if watch else 0
+        records = int(result.get("records", records))
         seconds, machine, brokers, clients, compilers, compiled, woken, read = (end - start for start, end in zip(before, clocks()))
+        result |= threads.figures(threads_before, threads.times(system.pids()), records)
+        measure.settle()  # Kafka's records reach the disk only now.
+        result |= {name: (count - disk_before[name]) / records for name, count in volume.counts(system.directory).items()}
         self.busy[tuple(system.pids())] += seconds
         self.topic_bytes[who] += 0 if "records" in load else records * load["record"]
         megabytes = records * load["record"] / 1e6
-        return {**result, "syncMs": disk, "syncMaxMs": watch.end() if watch else 0, "diskShare": read / 1e6 / megabytes,
+        return {**result, "syncMs": disk, "syncMaxMs": longest_sync, "diskShare": read / 1e6 / megabytes,
                 "brokerMsPerMb": brokers * 1000 / megabytes, "clientMsPerMb": clients * 1000 / megabytes,
                 "wakeUpsPerMb": woken / megabytes, "othersCpu": 100 * (machine - brokers - clients) / seconds,
                 "compilerCpu": 100 * compilers / seconds, "brokerJitMsPerMb": compiled * 1000 / megabytes, "records": records}
+
+
+def uncounted_records(load: Load, records: int, counted_seconds: int) -> int:
+    return 0 if "cold" in load else records * WARM // (counted_seconds + WARM)
+
+
+def start_producers(system: Any, topic: str, load: Load) -> None:
+    """Returns when their records begin to count."""
+    system.start_producers(topic, {**load, "warmSeconds": WARM}).wait_for("ready\n")
+
+
+def apply(system: Any, topic: str, load: Load, records: int, counted_seconds: int) -> Figures:
+    """The measured part of a run."""
+    if "records" in load:
+        read = system.read(topic, records)
+        return {**(system.writer.end_producers() if "beside" in load else {}), **read, "records": records}
+    if "producers" in load:
+        start_producers(system, topic, load)
+        time.sleep(counted_seconds)
+        consumed = system.reader.latencies() if "groups" in load else {}
+        return system.writer.end_producers() | consumed
+    if load["kind"] == "follow":
+        return system.follow(topic, load, records)
+    if "connections" in load:
+        return {**system.writer.latencies(), "rate": float(system.writer.lines[-2])}
+    produced = system.produce(topic, load, records, uncounted_records(load, records, counted_seconds))
+    return produced | (system.reader.latencies() if "groups" in load else {})
 
 
 def show(name: str, who: str, result: Figures) -> None:
     latency = f"p50 {result['p50']:7.2f}  p99 {result['p99']:7.1f} ms  " if "p50" in result else ""
     latency += f"longest sync {result['syncMaxMs']:4.0f} ms  " if result["syncMaxMs"] else ""
     latency += f"from the disk {result['diskShare']:4.0%}  " if "p50" not in result and result["diskShare"] > DISK_SHARE_MAX else ""
-    print(f"  {name:17} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.2f} ms CPU/MB  "
+    print(f"  {name:20} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.2f} ms CPU/MB  "
           f"compilers {result['compilerCpu']:3.0f} %  others {result['othersCpu']:3.0f} %", flush=True)
 
 

@@ -40,28 +40,38 @@ def compiler_seconds(pids: list[int]) -> float:
     return sum(sum(map(int, fields.split()[11:13])) for name, fields in threads if "CompilerThre" in name) / os.sysconf("SC_CLK_TCK")
 
 
+def arguments(load: dict[str, object]) -> list[str]:
+    """A load as Producers.java takes it."""
+    return [f"{name}={value}" for name, value in load.items()]
+
+
 class WarmClient:
     """Runs one tool at a time; see WarmClient.java."""
 
     def __init__(self, class_path: str, *options: str) -> None:
-        self.process = subprocess.Popen(["java", *OPTIONS, *options, "-cp", f"{CLASSES}:{class_path}", "WarmClient"],
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.command = ["java", *OPTIONS, *options, "-cp", f"{CLASSES}:{class_path}", "WarmClient"]
+        self.launch()
+
+    def launch(self) -> None:
+        self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.is_busy = False
         self.lines: list[str] = []
         # When the tool printed its last line, in seconds since 1970.
         self.last = 0.0
 
     def start(self, *command: object) -> "WarmClient":
-        self.lines = []
+        self.lines, self.is_busy = [], True
         print(*command, sep="\t", file=self.process.stdin, flush=True)
         return self
 
     def wait_for(self, text: str) -> None:
         for line in self.process.stdout or ():
+            self.is_busy = not line.startswith(ENDED)
             if text in line:
                 return
             self.lines.append(line)
             self.last = time.time()
-            if line.startswith(ENDED):
+            if not self.is_busy:
                 break
         raise Failed("a load tool failed:\n" + "".join(self.lines))
 
@@ -72,6 +82,19 @@ class WarmClient:
     def latencies(self) -> dict[str, float]:
         """What a Pacer has printed, in milliseconds."""
         return dict(zip(("p50", "p99", "p99.9", "max"), (int(micros) / 1000 for micros in self.output().splitlines()[-1].split())))
+
+    def end_producers(self) -> dict[str, float]:
+        """Ends a run of Producers.java, and returns its figures."""
+        print(file=self.process.stdin, flush=True)
+        latencies = self.latencies()
+        records, rate = self.lines[-2].split()
+        return {**latencies, "records": int(records), "rate": float(rate)}
+
+    def recover(self) -> None:
+        """Replaces the JVM if its tool has not ended."""
+        if self.is_busy:
+            self.stop()
+            self.launch()
 
     def stop(self) -> None:
         self.process.kill()
