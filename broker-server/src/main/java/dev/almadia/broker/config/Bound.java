@@ -111,7 +111,7 @@ public enum Bound {
     if (this == SCHEMAS) {
       return memory.schemaBytes();
     }
-    long bytes = Math.max(leastMib, (memory.heapBytes() / 2 >> 20) * percent / 100) << 20;
+    long bytes = Math.max(leastMib, (memory.heapBytes() >> 20) / 2 * percent / 100) << 20;
     // Requests and send queues grow with the older settings for them, so those keep their effect.
     long raised =
         switch (this) {
