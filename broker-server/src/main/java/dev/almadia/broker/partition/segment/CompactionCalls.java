@@ -18,6 +18,7 @@ import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.routing.UnaryLeaderCall;
 import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -119,7 +120,19 @@ public final class CompactionCalls {
                     request.getPartition(),
                     call,
                     unary,
-                    (partition, view) -> jobs.compact(view)));
+                    (partition, view) -> compactHere(view, call)));
+  }
+
+  /**
+   * The caller may just have lowered the minimum age, so the leader first catches up with the
+   * metadata. If it cannot, it uses the settings that it has.
+   */
+  private CompletableFuture<CompactPartitionResponse> compactHere(
+      GroupView view, CallContext call) {
+    return Async.decided(broker.metadataBarrier(call.deadline()))
+        .thenCompose(
+            barrier ->
+                Async.ifAccepted(CallRights.check(call.context()), ok -> jobs.compact(view)));
   }
 
   /** Runs a step on the confirmed leader. Both calls may be repeated. */
