@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.mirror;
 
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -259,12 +261,13 @@ final class Promotion {
                 "Producers that have moved here keep retrying until their delivery timeout, for 15 minutes at most")
             .filter(text -> text != null && !text.isEmpty())
             .collect(Collectors.joining(". "));
+    Decision<?> rights = CallRights.check(call);
+    BrokerError error =
+        rights.isRefused() ? rights.error() : MirrorErrors.notReady(request.getMirror(), why);
     long untilMs = context.broker().wallMillis() + PromotionGate.GRACE_MS;
     then(
         () -> setOrigins(topics(), origin -> origin.setPromotingUntilMs(untilMs)),
-        image ->
-            done.completeExceptionally(
-                new BrokerException(MirrorErrors.notReady(request.getMirror(), why))));
+        image -> done.completeExceptionally(new BrokerException(error)));
   }
 
   /** Names what the promoted topics will lack. */
