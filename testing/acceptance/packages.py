@@ -16,34 +16,27 @@ from languages import package_environment, run
 RELEASE = TOP / "target/release"
 
 
-def commands(page: pathlib.Path) -> list[list[str]]:
-    """The page's blocks of commands, each as its lines."""
-    blocks = re.findall(r"(?:^    .*\n)+", page.read_text().replace("\\\n", ""), re.M)
-    return [[line.strip() for line in block.splitlines()] for block in blocks]
+def commands(page: pathlib.Path) -> list[str]:
+    """The page's indented lines, and the lines of its fenced blocks that follow a prompt."""
+    parts = re.split(r"(?m)^```.*\n", page.read_text().replace("\\\n", ""))
+    return [line for index, part in enumerate(parts) for line in re.findall(r"(?m)^\$ (.*)" if index % 2 else r"(?m)^    (.*)", part)]
 
 
 def follow_page(cluster: Cluster, home: pathlib.Path, page: str) -> int:
-    """Runs each command in one shell. Brokers run in the background, as they would in terminals of their own."""
-    script, count = ["set -e", "trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT"], 0
-    healthy = "./almadia cluster health --wait --timeout 90s"
-    for line in (line for block in commands(home / page) for line in block):
-        count += 1
-        if line.startswith("almadia server --broker-id 1"):
-            script += ["kill $!; wait $! || true"]
-        if "demo" in line:
-            script += [f"{line} </dev/null >demo.log 2>&1 &", "until grep -q 'records a second' demo.log; do sleep 1; done"]
-        elif " server " in line:
-            script += [f"{line} &", *([healthy] if "--dev" in line or "--broker-id 3" in line else [])]
-            script += [f"second=$!; again='{line}'"] if "--broker-id 2" in line else []
-        elif line.startswith("pkill"):
-            script += ["kill -9 $second"]  # The page's pattern could match processes that are not ours.
-        elif "after you have started broker 2 again" in line:
-            script += ["$again &", line]
+    """Runs each command in one shell. The demo is stopped once it has passed its checks."""
+    script, lines = ["set -e", "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT"], commands(home / page)
+    for line in lines:
+        command, _, code = line.partition("# exits with ")
+        if "almadia demo" in line:
+            script += [f"{line} </dev/null >demo.log 2>&1 &", "until grep -q 'records a second' demo.log; do sleep 1; done",
+                       "kill $!; wait $! || true"]
+        elif "server --dev" in line:
+            script += [f"{line} &", "./almadia cluster health --wait --timeout 90s"]
         else:
-            script += [f"{line} || (($? == 10))" if line == "almadia cluster health" else line]
+            script += [f"{command} || (($? == {code}))" if code else line]
     environment = {name: value for name, value in os.environ.items() if name not in ("ALMADIA_SERVER", "ALMADIA_CLASS_PATH")}
     Program(cluster.directory, pathlib.Path(page).stem, ["bash", "-c", "\n".join(script)], cwd=home, env=environment).finish(600)
-    return count
+    return len(lines)
 
 
 def outlives_a_broker(cluster: Cluster, home: pathlib.Path, name: str, *command: object) -> None:
