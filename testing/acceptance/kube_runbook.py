@@ -169,7 +169,7 @@ SCRIPTS: dict[str, Callable[[Site, Recipe], None]] = {
     "wrong-volume": wrong_volume,
     "replace-a-disk": replace_a_disk,
     "damaged-journal": damaged_journal,
-    "volume-that-was-put-back": directory_that_was_put_back,
+    "volume-restored-from-a-snapshot": directory_that_was_put_back,
     "lost-majority": lost_majority,
 }
 

@@ -207,11 +207,11 @@ SCRIPTS: dict[str, Callable[[Site, Recipe], None]] = {
     "replace-a-disk": replace_a_disk,
     "lost-disk-with-fewer-replicas": lost_disk_with_fewer_replicas,
     "damaged-journal": damaged_journal,
-    "directory-that-was-put-back": directory_that_was_put_back,
+    "directory-restored-from-a-snapshot": directory_that_was_put_back,
     "directory-of-another-cluster": directory_of_another_cluster,
     "full-disk": full_disk,
     "permanent-loss-of-a-majority": lost_majority,
-    "founders-that-lost-their-disks": founders_that_lost_their_disks,
+    "all-initial-brokers-lost-their-disks": founders_that_lost_their_disks,
     "dead-broker": dead_broker,
 }
 
