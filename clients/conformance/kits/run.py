@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the Python and Node test kits on real brokers: the code blocks of docs/testing.md as they are written, and test_faults.py.
+"""Runs the Python and Node test kits on real brokers: the manual's code blocks as they are written, and test_faults.py.
 
 PYTHON names an interpreter with grpcio, protobuf, pytest and confluent_kafka, and ALMADIA the command.
 """
@@ -18,8 +18,12 @@ NODE_IMPORTS = "import assert from 'node:assert/strict';\nimport { test } from '
 
 
 def blocks_of(language: str) -> list[str]:
-    page = (TOP / "docs/testing.md").read_text(encoding="utf-8")
-    return re.findall(rf"^```{language}\n(.*?)^```", page, re.M | re.S) or sys.exit(f"docs/testing.md has no {language} block")
+    """Leaves out a block behind a comment: it is a file that the page's own commands run."""
+    blocks: list[str] = []
+    for page in ("docs/testing.md", "docs/network-partitions.md"):
+        text = (TOP / page).read_text(encoding="utf-8")
+        blocks += re.findall(rf"(?<!-->\n)^```{language}\n(.*?)^```", text, re.M | re.S) or sys.exit(f"{page} has no {language} block")
+    return blocks
 
 
 def passes(*command: str | pathlib.Path) -> bool:
