@@ -286,7 +286,7 @@ def main():
     parser.add_argument("--quick", action="store_true", help="the main loads against the tuned Kafka, with short warm-ups and no soak")
     parser.add_argument("--tls", action="store_true", help="a quick run of one write and one read load, with TLS on all links")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load and system")
-    parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
+    parser.add_argument("--seconds", type=int, help="length of a run, about (default 4; quick 3)")
     parser.add_argument("--warm", type=int,
                         help=f"longest warm-up of each system, in seconds (default {WARM_SECONDS}; quick {QUICK_WARM_SECONDS})")
     parser.add_argument("--load-warm", type=int, metavar="SECONDS",
@@ -304,7 +304,7 @@ def main():
         args.quick, args.load = True, args.load or TLS
     if args.quick:
         args.load, args.soak, args.log_store = args.load or QUICK, 0, False
-        args.seconds = min(args.seconds, 3)
+    args.seconds = args.seconds or (3 if args.quick else 4)
     if args.warm is None:
         args.warm = QUICK_WARM_SECONDS if args.quick else WARM_SECONDS
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
