@@ -30,6 +30,7 @@ import dev.almadia.broker.partition.read.OffsetLookup;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
+import dev.almadia.broker.partition.read.SharedPollHandler;
 import dev.almadia.broker.partition.read.SubscribeHandler;
 import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.routing.BrokerContext;
@@ -159,6 +160,7 @@ public final class DataServices implements AutoCloseable {
     return List.of(
         opening(),
         kafka.forBrokers(),
+        new SharedPollHandler(reads, fetches).definition(),
         ServerServiceDefinition.builder(PlaceServiceGrpc.getServiceDescriptor())
             .addMethod(
                 PlaceServiceGrpc.getFindPlacesMethod(),

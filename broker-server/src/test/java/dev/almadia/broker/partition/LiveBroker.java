@@ -61,6 +61,7 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -82,6 +83,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -191,7 +193,13 @@ final class LiveBroker implements BrokerContext {
         new GrpcServers(meters, method -> Decision.ok(), 10_000)
             .startInternal(
                 new Endpoint("127.0.0.1", 0),
-                services.definitions(this::consume, compaction),
+                Stream.concat(
+                        services.definitions(this::consume, compaction).stream(),
+                        services.forBrokers().stream()
+                            .map(
+                                service ->
+                                    ServerInterceptors.intercept(service, cluster.internalCalls)))
+                    .toList(),
                 InsecureServerCredentials.create(),
                 loops);
   }

@@ -54,6 +54,8 @@ public final class LiveCluster implements AutoCloseable {
   /** The broker that Raft's messages do not reach, 0 for none; calls still do. */
   private volatile int deaf;
 
+  final InternalCalls internalCalls = new InternalCalls();
+
   LiveCluster(Path directory, int size, DataLimits limits) throws Exception {
     this(directory, size, limits, null);
   }

@@ -9,6 +9,7 @@ import dev.almadia.broker.partition.read.PartitionPoller;
 import dev.almadia.broker.partition.read.PartitionReader;
 import dev.almadia.broker.partition.read.ReadTurns;
 import dev.almadia.broker.partition.read.SendQueue;
+import dev.almadia.broker.partition.read.SharedPolls;
 import dev.almadia.broker.partition.read.StreamMemory;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -70,6 +71,7 @@ final class RecordSender {
   private final Counter delivered;
   private final BooleanSupplier hasQuota;
   private final ReadTurns turns;
+  private final SharedPolls shared;
   private final StreamMemory memory;
   private final Credit credit = new Credit();
 
@@ -96,6 +98,9 @@ final class RecordSender {
     this.delivered = delivered;
     this.memory = new StreamMemory(context.broker().memory(), context.call());
     this.turns = new ReadTurns(memory::bufferBytes, session::partitionCount, this::mayRead);
+    this.shared =
+        new SharedPolls(
+            context.reads().leaders(), context.call().caller(), session::partitionCount);
     this.hasQuota =
         QuotaGate.sendPermit(
             context.call().context(), () -> context.executor().execute(this::resume));
@@ -219,7 +224,7 @@ final class RecordSender {
             .setFilter(options.getFilter())
             .build();
     CallContext call = context.call().about(source.getTopicId());
-    var stream = new PartitionPoller.Stream(context.reads(), context.executor(), turns);
+    var stream = new PartitionPoller.Stream(context.reads(), context.executor(), turns, shared);
     return new PartitionPoller(stream, spec, call, options.getOnDataLoss());
   }
 

@@ -50,11 +50,13 @@ public final class PartitionPoller {
   }
 
   /** The parts that all pollers of one stream share. */
-  public record Stream(PartitionReads reads, StreamExecutor executor, ReadTurns turns) {}
+  public record Stream(
+      PartitionReads reads, StreamExecutor executor, ReadTurns turns, SharedPolls shared) {}
 
   private final PartitionReads reads;
   private final StreamExecutor executor;
   private final ReadTurns turns;
+  private final SharedPolls shared;
   private final FetchRequest spec;
   private final CallContext call;
   private final boolean skipsLost;
@@ -66,6 +68,9 @@ public final class PartitionPoller {
   private PartitionReader reader;
   private boolean busy;
   private boolean failing;
+
+  /** Whether the last response had records. */
+  private boolean hadRecords;
 
   /** The high watermark in the last response; -1 before the first. */
   private long highWatermark = -1;
@@ -84,6 +89,7 @@ public final class PartitionPoller {
     this.reads = stream.reads();
     this.executor = stream.executor();
     this.turns = stream.turns();
+    this.shared = stream.shared();
     this.spec = spec;
     this.call = call;
     this.skipsLost = onDataLoss == OnDataLoss.ON_DATA_LOSS_SKIP;
@@ -143,10 +149,25 @@ public final class PartitionPoller {
     int waitMs = permit.isTurn() ? 0 : limits.waitMs();
     Async.whenDone(
         polled
-            .read(new PartitionReader.Limits(limits.recordsMax(), bytesMax, waitMs), call.in(read))
+            .read(
+                new PartitionReader.Limits(
+                    limits.recordsMax(),
+                    bytesMax,
+                    waitMs,
+                    sharesPoll(offset, waitMs) ? shared : null),
+                call.in(read))
             .whenComplete((fetched, thrown) -> read.close()),
         fetched -> executor.execute(() -> end(() -> onRead(polled, fetched, listener))),
         error -> executor.handOff(() -> end(() -> onError(polled, error, listener))));
+  }
+
+  /** A backlog or a filter makes a read slow, and the other partitions would wait for it. */
+  private boolean sharesPoll(long offset, int waitMs) {
+    return hadRecords
+        && offset == highWatermark
+        && waitMs >= SharedPolls.WAIT_MS
+        && spec.getFilter().getSerializedSize() == 0
+        && shared.isWorthwhile();
   }
 
   /** The last known high watermark. Before the first response, it is the local replica's. */
@@ -178,6 +199,7 @@ public final class PartitionPoller {
     busy = false;
     failing = false;
     highWatermark = fetched.response().getHighWatermark();
+    hadRecords = fetched.response().getBatchesCount() > 0;
     listener.onRead(fetched);
   }
 

@@ -24,6 +24,7 @@ import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
+import dev.almadia.internal.v1.PartitionPoll;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.EmptyReason;
@@ -62,8 +63,13 @@ public final class PartitionReader {
    * @param recordsMax 0 for no limit
    * @param bytesMax 0 for the default
    * @param waitMs longest wait for records
+   * @param shared null if a forwarded read needs a call of its own
    */
-  public record Limits(int recordsMax, long bytesMax, int waitMs) {}
+  public record Limits(int recordsMax, long bytesMax, int waitMs, @Nullable SharedPolls shared) {
+    public Limits(int recordsMax, long bytesMax, int waitMs) {
+      this(recordsMax, bytesMax, waitMs, null);
+    }
+  }
 
   private final PartitionReads reads;
   private final Leaders leaders;
@@ -299,28 +305,49 @@ public final class PartitionReader {
 
     @Override
     public CompletableFuture<OpaqueFetchResponse> forward(int brokerId) {
-      long waitMs = Math.max(0, waitUntil.timeRemaining(TimeUnit.MILLISECONDS));
+      SharedPolls shared = limits.shared();
+      if (shared == null) {
+        return forwardAlone(brokerId);
+      }
+      PartitionPoll poll =
+          PartitionPoll.newBuilder()
+              .setFetch(forwardedRequest(0))
+              .setTopicId(topic.topicId())
+              .setRaftGroupId(topic.partitions().get(spec.getPartition()).raftGroupId())
+              .build();
+      return Async.inCall(
+          shared.poll(brokerId, poll, call.context()),
+          response ->
+              response.getBatchesCount() == 0
+                  ? forwardAlone(brokerId)
+                  : CompletableFuture.completedFuture(response));
+    }
+
+    private FetchRequest forwardedRequest(long waitMs) {
       long bytesMax = limits.bytesMax();
       if (call.clientBytesMax() > 0) {
         bytesMax =
             bytesMax == 0 ? call.clientBytesMax() : Math.min(bytesMax, call.clientBytesMax());
       }
-      FetchRequest request =
-          spec.toBuilder()
-              .setPosition(position)
-              .setMaxRecords(limits.recordsMax())
-              .setMaxBytes(bytesMax)
-              .setMaxWaitMs((int) waitMs)
-              .clearConsistency()
-              .clearMaxStalenessMs()
-              .build();
+      return spec.toBuilder()
+          .setPosition(position)
+          .setMaxRecords(limits.recordsMax())
+          .setMaxBytes(bytesMax)
+          .setMaxWaitMs((int) waitMs)
+          .clearConsistency()
+          .clearMaxStalenessMs()
+          .build();
+    }
+
+    private CompletableFuture<OpaqueFetchResponse> forwardAlone(int brokerId) {
+      long waitMs = Math.max(0, waitUntil.timeRemaining(TimeUnit.MILLISECONDS));
       Lease forwarded = reads.partitions().newLease();
       return leaders
           .forwarder()
           .unary(
               Leaders.at(brokerId, topic).onBehalfOf(call.caller()),
               DataMethods.readingInto(DataMethods.FETCH, forwarded::take),
-              request,
+              forwardedRequest(waitMs),
               Forwarder.Effect.READ,
               broker.deadlineAfter(waitMs + FORWARD_MARGIN_MS))
           .thenApply(

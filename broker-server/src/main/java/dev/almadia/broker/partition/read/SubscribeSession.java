@@ -62,6 +62,7 @@ final class SubscribeSession {
   private final GoAwayNotifier goAway;
   private final BooleanSupplier hasQuota;
   private final ReadTurns turns;
+  private final SharedPolls shared;
   private final StreamMemory memory;
 
   /** The partitions whose next read waits for memory. */
@@ -87,6 +88,7 @@ final class SubscribeSession {
     this.memory = plan.memory();
     this.turns =
         new ReadTurns(memory::bufferBytes, partitions::size, () -> !ended && memory.mayRead());
+    this.shared = new SharedPolls(reads.leaders(), call.caller(), partitions::size);
     this.out = out;
     this.hasQuota = QuotaGate.sendPermit(call.context(), this::ready);
     this.executor = new StreamExecutor(broker, call.caller(), this::fail);
@@ -104,7 +106,7 @@ final class SubscribeSession {
             .setPartition(start.getPartition())
             .setEndOffset(stopOffset)
             .build();
-    var stream = new PartitionPoller.Stream(reads, executor, turns);
+    var stream = new PartitionPoller.Stream(reads, executor, turns, shared);
     return new Partition(
         new PartitionPoller(stream, spec, call, request.getOnDataLoss()), start, stopOffset);
   }

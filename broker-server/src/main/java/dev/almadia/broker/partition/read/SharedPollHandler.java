@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.read;
+
+import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LongPoll;
+import dev.almadia.broker.transport.grpc.Answers;
+import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.internal.v1.PartitionPoll;
+import dev.almadia.internal.v1.PollPartitionsRequest;
+import dev.almadia.internal.v1.PollPartitionsResponse;
+import dev.almadia.internal.v1.SharedPollServiceGrpc;
+import dev.almadia.raft.shard.GroupView;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/** Serves the calls of {@link SharedPolls} on the leader. Any thread; nothing blocks. */
+public final class SharedPollHandler {
+  /** No further partition is read once a response has this size. */
+  private static final int RESPONSE_BYTES = 1 << 20;
+
+  private final BrokerContext broker;
+  private final LocalPartitions partitions;
+  private final FetchHandler fetches;
+
+  public SharedPollHandler(PartitionReads reads, FetchHandler fetches) {
+    this.broker = reads.leaders().broker();
+    this.partitions = reads.partitions();
+    this.fetches = fetches;
+  }
+
+  public ServerServiceDefinition definition() {
+    return ServerServiceDefinition.builder(SharedPollServiceGrpc.getServiceDescriptor())
+        .addMethod(
+            SharedPollServiceGrpc.getPollPartitionsMethod(),
+            ServerCalls.asyncUnaryCall(this::serve))
+        .build();
+  }
+
+  private void serve(PollPartitionsRequest request, StreamObserver<PollPartitionsResponse> out) {
+    CallContext call = CallContext.current().countedFor(request.getPrincipal());
+    List<PartitionPoll> polls = request.getPollsList();
+    Answers.sendWhenDone(
+        out,
+        awaitAny(polls, call)
+            .thenComposeAsync(ok -> readDue(polls, call), step -> onReadPool(call, step)),
+        reads -> reads.response.build(),
+        sent -> sent.leases.forEach(Lease::release));
+  }
+
+  /** A wait may end on a shard's thread, which must not read. */
+  private void onReadPool(CallContext call, Runnable step) {
+    if (!broker.readPool().of(call.caller()).maybeRun(step)) {
+      Async.schedule(broker, step, 0);
+    }
+  }
+
+  private CompletableFuture<Ok> awaitAny(List<PartitionPoll> polls, CallContext call) {
+    if (polls.stream().anyMatch(this::isDueNow)) {
+      return CompletableFuture.completedFuture(Ok.OK);
+    }
+    Map<Long, Predicate<GroupView>> conditions = new LinkedHashMap<>();
+    polls.forEach(poll -> conditions.put(poll.getRaftGroupId(), view -> isDue(poll, view)));
+    CompletableFuture<Ok> over = new CompletableFuture<>();
+    LongPoll.awaitAny(
+        broker,
+        conditions,
+        broker.deadlineAfter(SharedPolls.WAIT_MS),
+        call.context(),
+        () -> over.complete(Ok.OK));
+    return over;
+  }
+
+  private boolean isDueNow(PartitionPoll poll) {
+    GroupView view = broker.raft().view(poll.getRaftGroupId());
+    return view == null || isDue(poll, view);
+  }
+
+  private boolean isDue(PartitionPoll poll, GroupView view) {
+    return !view.leads()
+        || partitions.get(view.groupId()).stableEnd(view)
+            > poll.getFetch().getPosition().getOffset();
+  }
+
+  private CompletableFuture<Reads> readDue(List<PartitionPoll> polls, CallContext call) {
+    CompletableFuture<Reads> last = CompletableFuture.completedFuture(new Reads());
+    for (int next = 0; next < polls.size(); next++) {
+      int index = next;
+      last = last.thenCompose(reads -> reads.maybeAdd(index, polls.get(index), call));
+    }
+    return last;
+  }
+
+  /** The reads of one call. One step at a time. */
+  private final class Reads {
+    private final PollPartitionsResponse.Builder response = PollPartitionsResponse.newBuilder();
+    private final List<Lease> leases = new ArrayList<>();
+    private long bytes;
+
+    CompletableFuture<Reads> maybeAdd(int index, PartitionPoll poll, CallContext call) {
+      if (bytes >= RESPONSE_BYTES || call.context().isCancelled() || !isDueNow(poll)) {
+        return CompletableFuture.completedFuture(this);
+      }
+      return Async.orElse(
+              fetches.fetch(poll.getFetch(), call.about(poll.getTopicId())),
+              PartitionReader.Fetched.NONE)
+          .thenApply(
+              fetched -> {
+                response.putReads(index, fetched.response());
+                leases.add(fetched.lease());
+                bytes += fetched.heapBytes();
+                return this;
+              });
+    }
+  }
+}

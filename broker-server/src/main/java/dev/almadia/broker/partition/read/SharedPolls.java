@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.read;
+
+import com.google.common.collect.Lists;
+import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.routing.Async;
+import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.Leaders;
+import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.OpaqueFetchResponse;
+import dev.almadia.internal.v1.PartitionPoll;
+import dev.almadia.internal.v1.PollPartitionsRequest;
+import dev.almadia.internal.v1.SharedPollServiceGrpc;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
+
+/**
+ * Sends the long polls that one stream forwards to the same leader in one call. Any thread.
+ *
+ * <p>A shared poll only ever returns records. A partition that is idle, or whose read fails, gets a
+ * Fetch of its own, which knows the errors and costs nothing while it waits.
+ */
+public final class SharedPolls {
+  /** The longest wait of a call. A partition that has no records for so long is idle. */
+  static final int WAIT_MS = 250;
+
+  /** A smaller stream has few polls at the same time, so gathering would only delay them. */
+  private static final int STREAM_PARTITIONS_MIN = 32;
+
+  private static final int POLLS_MAX = 256;
+
+  /** Time for the stream to send what a call has returned, and to poll again. */
+  private static final int GATHER_MS = 1;
+
+  /** One slow read holds back the other partitions of its call for at most so long. */
+  private static final int DEADLINE_MS = 2_000;
+
+  /** After a failed call, such as one to a broker of version 0.4, polls go alone for so long. */
+  private static final int PAUSE_MS = 10_000;
+
+  private static final OpaqueFetchResponse NO_RECORDS = OpaqueFetchResponse.getDefaultInstance();
+
+  private record Poll(
+      PartitionPoll request, Deadline idleAt, CompletableFuture<OpaqueFetchResponse> read) {}
+
+  private final BrokerContext broker;
+  private final Forwarder forwarder;
+  private final String principal;
+  private final IntSupplier partitionCount;
+
+  // By broker id. Guarded by this.
+  private final Map<Integer, List<Poll>> gathered = new HashMap<>();
+  private final Map<Integer, Deadline> pausedUntil = new HashMap<>();
+
+  public SharedPolls(Leaders leaders, Caller caller, IntSupplier partitionCount) {
+    this.broker = leaders.broker();
+    this.forwarder = leaders.forwarder();
+    this.principal = caller.principal();
+    this.partitionCount = partitionCount;
+  }
+
+  /** Whether the stream gains from sharing. Stream executor only. */
+  boolean isWorthwhile() {
+    return partitionCount.getAsInt() >= STREAM_PARTITIONS_MIN;
+  }
+
+  /** Never fails. After a response without batches, the caller fetches alone. */
+  CompletableFuture<OpaqueFetchResponse> poll(
+      int brokerId, PartitionPoll request, Context context) {
+    Poll poll = new Poll(request, broker.deadlineAfter(WAIT_MS), new CompletableFuture<>());
+    context.addListener(ended -> poll.read().complete(NO_RECORDS), Runnable::run);
+    gather(brokerId, poll);
+    return poll.read();
+  }
+
+  private void gather(int brokerId, Poll poll) {
+    if (poll.read().isDone() || poll.idleAt().isExpired() || !maybeAdd(brokerId, poll)) {
+      poll.read().complete(NO_RECORDS);
+    }
+  }
+
+  private synchronized boolean maybeAdd(int brokerId, Poll poll) {
+    Deadline paused = pausedUntil.get(brokerId);
+    if (paused != null && !paused.isExpired()) {
+      return false;
+    }
+    List<Poll> polls = gathered.computeIfAbsent(brokerId, id -> new ArrayList<>());
+    if (polls.isEmpty()) {
+      Async.schedule(
+          broker,
+          () -> Lists.partition(take(brokerId), POLLS_MAX).forEach(some -> send(brokerId, some)),
+          GATHER_MS);
+    }
+    return polls.add(poll);
+  }
+
+  private synchronized List<Poll> take(int brokerId) {
+    return Objects.requireNonNull(gathered.remove(brokerId));
+  }
+
+  private synchronized void pause(int brokerId) {
+    pausedUntil.put(brokerId, broker.deadlineAfter(PAUSE_MS));
+  }
+
+  private void send(int brokerId, List<Poll> polls) {
+    if (polls.size() == 1) {
+      polls.get(0).read().complete(NO_RECORDS);
+      return;
+    }
+    var request = PollPartitionsRequest.newBuilder().setPrincipal(principal);
+    polls.forEach(poll -> request.addPolls(poll.request()));
+    Async.whenDone(
+        forwarder.unary(
+            Forwarder.Destination.of(brokerId),
+            SharedPollServiceGrpc.getPollPartitionsMethod(),
+            request.build(),
+            Forwarder.Effect.READ,
+            broker.deadlineAfter(DEADLINE_MS)),
+        response -> onResponse(brokerId, polls, response.getReadsMap()),
+        error -> {
+          pause(brokerId);
+          polls.forEach(poll -> poll.read().complete(NO_RECORDS));
+        });
+  }
+
+  /** The unread polls come first in the next call, so a full response starves none. */
+  private void onResponse(int brokerId, List<Poll> polls, Map<Integer, OpaqueFetchResponse> reads) {
+    for (int index = 0; index < polls.size(); index++) {
+      if (!reads.containsKey(index)) {
+        gather(brokerId, polls.get(index));
+      }
+    }
+    reads.forEach((index, response) -> polls.get(index).read().complete(response));
+  }
+}
