@@ -3,8 +3,9 @@
 # Settings of one broker: almadia server --config conf/almadia.yaml
 #
 # An environment variable (ALMADIA_BROKER_ID for broker-id) overrides this file, and an option (--set KEY=VALUE) overrides
-# both. Unknown keys are refused. Commented-out lines show the defaults. A key without a value has its default. Values are
-# read as text, so off, no and 0123 need no quotes.
+# both. A key that looks like a typo is refused. Other unknown keys are ignored with a warning, because they may belong to a
+# newer version. Commented-out lines show the defaults. A key without a value has its default. Values are read as text, so
+# off, no and 0123 need no quotes.
 
 # --- Identity: these have no default --------------------------------------------------------------------------------------
 
@@ -47,7 +48,7 @@ initial-brokers: 1=127.0.0.1:9401
 # leaders: Kafka's clients connect to each leader. proxy: they need only kafka-advertise, and the broker forwards.
 # kafka-route: leaders
 
-# on: records that were just checked go from the page cache to Kafka's clients. off: each fetch checks them.
+# on: recently verified records go to Kafka clients with sendfile (zero copy). off: each fetch verifies their checksums.
 # kafka-sendfile: on
 
 # Partitions of a topic that is created when a Kafka client asks for it. 0 creates none.
@@ -65,7 +66,7 @@ initial-brokers: 1=127.0.0.1:9401
 # Longest transaction timeout that a Kafka producer may ask for.
 # kafka-transaction-timeout-max-ms: 3600000
 
-# Console and HTTP API: on, read (no changes) or off. auto is on if http-listen is a loopback address, and off otherwise.
+# Console and HTTP API: on, read (no changes) or off. auto is on if http-listen is a loopback address or security is enforced.
 # http-api: auto
 
 # Confluent's schema registry API on the HTTP port: on, read (no changes) or off. auto is the same as http-api.
@@ -89,7 +90,7 @@ initial-brokers: 1=127.0.0.1:9401
 # A new cluster with certs enforces security from the start; an existing one after 'almadia security enforce'.
 # certs: /etc/almadia/certs
 
-# The ports are meant to be open: no warning, and a new broker with certs may form or join a cluster over plain links.
+# Turns off the warning about unsecured ports, and lets a new broker with certs form or join a cluster without TLS.
 # insecure: false
 
 # Principals that are always administrators, separated by commas.
@@ -159,10 +160,10 @@ initial-brokers: 1=127.0.0.1:9401
 # Limit of the send queue to each other broker.
 # peer-queue-bytes: 32MiB
 
-# Size of one write buffer of the store.
+# Size of one RocksDB write buffer.
 # memtable-bytes: 32MiB
 
-# Size of the store's read cache.
+# Size of RocksDB's read cache.
 # block-cache-bytes: 64MiB
 
 # Limit on all registered schemas. Each broker holds them in its Java heap.
@@ -185,7 +186,7 @@ initial-brokers: 1=127.0.0.1:9401
 # Threads that run Raft groups; 0 means half of the processors.
 # shards: 0
 
-# Threads that read from the store for clients, and the maximum number of queued reads.
+# Threads that read from local storage for clients, and the maximum number of queued reads.
 # read-threads: 4
 # read-queue-max: 1000
 
@@ -240,15 +241,15 @@ initial-brokers: 1=127.0.0.1:9401
 # The most bytes per second that this scrub reads.
 # scrub-rate: 16MiB
 
-# Where topics with tiering upload: s3://BUCKET/PREFIX or file:DIRECTORY. All brokers need the same store. The default,
+# Where topics with tiering upload: s3://BUCKET/PREFIX or file:DIRECTORY. All brokers need the same one. The default,
 # objects/ in the data directory, serves a single broker.
 # object-store: s3://streams/production
 
-# The URL of a store other than Amazon's, and the bucket's region.
+# The URL of an object store other than Amazon S3, and the bucket's region.
 # object-endpoint: https://s3.example.org
 # object-region: eu-west-1
 
-# The only source of the bucket's key: file:PATH, env, web-identity, container or instance.
+# Where the bucket's credentials come from, with no fallback: file:PATH, env, web-identity, container or instance.
 # object-credentials: file:/etc/almadia/s3-credentials
 
 # Where requests name the bucket: path or virtual-host. The default is path if an endpoint is set.
@@ -257,7 +258,7 @@ initial-brokers: 1=127.0.0.1:9401
 # The server-side encryption to ask for: s3, kms or kms:KEY. By default the bucket decides.
 # object-encryption: kms:alias/streams
 
-# The CA of the store's https certificate, if the JVM does not trust it.
+# The CA of the object store's https certificate, if the JVM does not trust it.
 # object-tls-ca: /etc/almadia/s3-ca.crt
 
 # Memory for reads from the object store.
@@ -268,5 +269,5 @@ initial-brokers: 1=127.0.0.1:9401
 # object-keep-deleted-ms: 86400000
 
 # Writes are refused when the data disk has less free space than this. Reads and requests that free space still work. "auto"
-# is the space that the store needs for compaction, plus up to 512MiB.
+# is the space that RocksDB needs for compaction, plus up to 512MiB.
 # disk-reserve-bytes: auto

@@ -185,7 +185,7 @@ export function deleteSchema(request, count) {
     plan: async () => ({
       effect: permanent
         ? `Removes ${what} for good. Records with an id that no other version has become unreadable.`
-        : `Soft-deletes ${what}. Old records stay readable, but checked topics refuse new ones.`,
+        : `Soft-deletes ${what}. Old records stay readable, but topics with schema validation refuse new ones.`,
       detail: permanent && findings('warn', (await call('SchemaService/PreviewSchemaDelete', { request })).response?.warnings),
       command: almadiaLine('schemas delete', [subject], { version, permanent }),
       async run() {

@@ -121,7 +121,7 @@ export function DeadLettersTab({ queues }) {
       if (letters.length > 0) return dataTable(letters, columns, undefined, idOf);
       return paged
         ? emptyState('No dead letters on this page', 'Other pages may have some.')
-        : emptyState('No dead letters', 'A job appears here when it is rejected, or its last delivery fails.');
+        : emptyState('No dead letters', 'A job appears here when it is rejected, or its final attempt fails.');
     }),
     pager(nextPageToken),
   );

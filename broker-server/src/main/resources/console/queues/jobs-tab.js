@@ -18,7 +18,7 @@ import { errorText, manageNote, placeOf, recordLink } from './cells.js';
 /** @typedef {import('./trouble.js').Queue} Queue */
 
 const FILTERS = {
-  '': 'All open jobs',
+  '': 'All unfinished jobs',
   failed: 'Jobs that have failed',
   JOB_STATE_READY: 'Ready for a worker',
   JOB_STATE_LEASED: 'Leased',
@@ -90,7 +90,7 @@ function noJobs({ topic, stats, unavailablePartitions }, { nextPageToken }) {
   if (param('show') || param('partition')) return emptyState('No job matches', 'Finished jobs and dead letters are not in this list.');
   return stats?.backlog || unavailablePartitions
     ? emptyState('No jobs are listed', 'The tab Partitions shows the backlog.')
-    : emptyState('No open jobs', 'All jobs are finished.');
+    : emptyState('No unfinished jobs', 'All jobs are finished.');
 }
 
 /** @param {{queue: Queue}} props */

@@ -54,7 +54,7 @@ const grantRole = () => ({
       name: label,
       label,
       placeholder: 'names, or prefixes such as billing.*; separated by commas',
-      help: label === 'Subjects' ? 'Schema subjects. TOPIC-key and TOPIC-value have the rights of their topic.' : undefined,
+      help: label === 'Subjects' ? 'Schema subjects. TOPIC-key and TOPIC-value have the permissions of their topic.' : undefined,
       when: (/** @type {Values} */ { role }) => takes(role, label),
     })),
   ],

@@ -103,7 +103,7 @@ final class ManifestRebuild {
                         && table.family() != fixed + Keys.groupOfEntry(table.smallest()) % logs)) {
       throw new StoreException(
           Reason.CORRUPT,
-          "the store in "
+          "local storage in "
               + store
               + " does not open: both its MANIFEST and its OPTIONS files are damaged or missing");
     }

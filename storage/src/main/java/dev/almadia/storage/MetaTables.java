@@ -51,7 +51,7 @@ final class MetaTables {
     if (stamp != null && stamp.incarnation() != Recovery.incarnationOf(directory)) {
       throw new StoreException(
           Reason.WRONG_DIRECTORY,
-          "the store in " + directory.path() + " was made for another directory");
+          "local storage in " + directory.path() + " was made for another directory");
     }
   }
 
@@ -76,7 +76,7 @@ final class MetaTables {
   private static StoreException lossOf(Path file, TableFile.Gap gap) {
     boolean isUnreadable = gap.unreadPosition() >= 0;
     return FileContent.damage(
-        "the store does not open without its terms and votes: "
+        "local storage does not open without its terms and votes: "
             + (isUnreadable
                 ? FileContent.refusal(file, gap.unreadPosition())
                 : file + " is damaged or missing"),

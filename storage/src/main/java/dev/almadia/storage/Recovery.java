@@ -99,7 +99,7 @@ final class Recovery {
     } catch (IOException e) {
       close(files, mark);
       throw new StoreException(
-          Reason.IO, "cannot open the store in " + directory.path() + ": " + e, e);
+          Reason.IO, "cannot open local storage in " + directory.path() + ": " + e, e);
     } catch (RuntimeException e) {
       close(files, mark);
       throw e;
@@ -134,7 +134,7 @@ final class Recovery {
 
   /** A file that is missing, or that the device cannot read, counts as damaged too. */
   static StoreException doesNotOpen(Path store, RocksDBException e) {
-    StoreException error = StoreErrors.of(e, "the store in " + store + " does not open");
+    StoreException error = StoreErrors.of(e, "local storage in " + store + " does not open");
     String said = String.valueOf(e.getMessage());
     if (said.contains("No space left")) {
       return new StoreException(

@@ -203,7 +203,7 @@ public final class RepairingLogStore implements LogStore {
               });
       watch.due().clear();
     } catch (IOException | RocksDBException e) {
-      throw new StoreException(Reason.IO, "cannot mend a damaged table file: " + e, e);
+      throw new StoreException(Reason.IO, "cannot repair a damaged table file: " + e, e);
     } finally {
       replacing.writeLock().unlock();
     }

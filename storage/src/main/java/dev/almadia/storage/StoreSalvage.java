@@ -133,7 +133,7 @@ final class StoreSalvage {
     String what = copies.withRealPaths(String.valueOf(failure.getMessage()));
     return damage.isEmpty() && StoreErrors.damagedTable(failure) != 0
         ? new StoreException(
-            Reason.IO, what + "; start the broker, which mends table files itself", failure)
+            Reason.IO, what + "; start the broker, which repairs table files itself", failure)
         : new StoreException(failure.reason(), what, failure);
   }
 

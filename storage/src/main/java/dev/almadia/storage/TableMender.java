@@ -114,7 +114,7 @@ final class TableMender {
 
   private long leave(RocksFiles files, long number, Exception obstacle) {
     LOG.error(
-        "the damaged table file {} cannot be mended yet: {}",
+        "the damaged table file {} cannot be repaired yet: {}",
         DamagedTable.nameOf(number),
         obstacle.getMessage());
     LiveFileMetaData table = files.tables().get(number);

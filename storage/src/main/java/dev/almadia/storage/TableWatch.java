@@ -109,7 +109,7 @@ final class TableWatch {
     }
     files
         .damagedTables()
-        .forEach(table -> suspects.putIfAbsent(table.number(), "it is not mended yet"));
+        .forEach(table -> suspects.putIfAbsent(table.number(), "it is not repaired yet"));
     outageLooks = suspects.isEmpty() ? 0 : outageLooks;
     if (suspects.isEmpty() || waitsForDevice(files)) {
       suspects.forEach(files.damage()::suspect);

@@ -108,7 +108,7 @@ public final class Catalogs {
         && Defects.isExpected(cause)
         && !(cause instanceof BrokerException)
         && !broker.isStopping()) {
-      LOG.warn("the catalog is not saved: {}", cause.toString());
+      LOG.warn("the metadata backup is not saved: {}", cause.toString());
     }
     Term term = duty.current();
     if (term == null) {

@@ -195,7 +195,7 @@ public final class TopicRestores {
                       + " "
                       + report.getGaps(0).getMessage())
               + (report.getHistoriesCount() > 1
-                  ? "; try another of its " + report.getHistoriesCount() + " histories"
+                  ? "; try another of its " + report.getHistoriesCount() + " timelines"
                   : ""));
     }
   }

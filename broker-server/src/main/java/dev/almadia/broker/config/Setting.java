@@ -46,7 +46,7 @@ public enum Setting {
   KAFKA_SENDFILE(
       "kafka-sendfile",
       "on",
-      "on: just checked records go from the page cache to Kafka's clients; off: each fetch checks them"),
+      "on: recently verified records go to Kafka clients with sendfile (zero copy); off: each fetch verifies their checksums"),
   KAFKA_AUTO_CREATE_PARTITIONS(
       "kafka-auto-create-partitions",
       "0",
@@ -74,13 +74,13 @@ public enum Setting {
   JOIN(
       "join",
       "",
-      "brokers of the cluster to join, host:internalport. Founders ask them before they form one"),
+      "brokers of the cluster to join, host:internalport. Initial brokers contact them before forming a new one"),
   ZONE("zone", "", "rack or availability zone; replicas of a partition are spread over zones"),
   CERTS("certs", "", "directory with ca.crt, tls.crt and tls.key; turns on TLS on all ports"),
   INSECURE(
       "insecure",
       "false",
-      "the ports are meant to be open: no warning, and a new broker with certs may use plain links"),
+      "turns off the warning about unsecured ports, and lets a new broker with certs connect to other brokers without TLS"),
   ADMINS("admins", SecurityConfig.ADMIN_DEFAULT, "principals that are always administrators"),
   BROKER_NAMES(
       "broker-names",
@@ -142,10 +142,10 @@ public enum Setting {
   INFLIGHT_BYTES(
       "inflight-bytes", "64MiB", "memory for uncommitted writes, shared by all partitions"),
   PEER_QUEUE_BYTES("peer-queue-bytes", "32MiB", "size of the send queue to each other broker"),
-  MEMTABLE_BYTES("memtable-bytes", "32MiB", "size of one write buffer of the store"),
-  BLOCK_CACHE_BYTES("block-cache-bytes", "64MiB", "size of the store's read cache"),
+  MEMTABLE_BYTES("memtable-bytes", "32MiB", "size of one RocksDB write buffer"),
+  BLOCK_CACHE_BYTES("block-cache-bytes", "64MiB", "size of RocksDB's read cache"),
   SHARDS("shards", "0", "threads that run Raft groups; 0: half of the processors"),
-  READ_THREADS("read-threads", "4", "threads that read from the store for clients"),
+  READ_THREADS("read-threads", "4", "threads that read from local storage for clients"),
   READ_QUEUE_MAX("read-queue-max", "1000", "maximum number of reads that wait for a read thread"),
   MAX_PARTITIONS("max-partitions", "10000", "maximum number of partitions in the cluster"),
   MAX_BATCH_BYTES(
@@ -203,12 +203,12 @@ public enum Setting {
       "",
       "where topics with tiering upload: s3://BUCKET/PREFIX or file:DIRECTORY; by default objects/ in the data directory"),
   OBJECT_ENDPOINT(
-      "object-endpoint", "", "URL of a store other than Amazon's, such as https://s3.example.org"),
+      "object-endpoint", "", "URL of an object store other than Amazon S3, such as https://s3.example.org"),
   OBJECT_REGION("object-region", "", "region of the bucket; us-east-1 if only an endpoint is set"),
   OBJECT_CREDENTIALS(
       "object-credentials",
       "",
-      "the only source of the bucket's key: file:PATH, env, web-identity, container or instance"),
+      "where the bucket's credentials come from, with no fallback: file:PATH, env, web-identity, container or instance"),
   OBJECT_ADDRESSING(
       "object-addressing",
       "",
@@ -220,7 +220,7 @@ public enum Setting {
   OBJECT_TLS_CA(
       "object-tls-ca",
       "",
-      "file with the CA of the store's https certificate, trusted besides the JVM's trust store"),
+      "file with the CA of the object store's https certificate, trusted besides the JVM's trust store"),
   OBJECT_CACHE_BYTES("object-cache-bytes", "64MiB", "memory for reads from the object store"),
   OBJECT_KEEP_MS(
       "object-keep-ms",
@@ -233,7 +233,7 @@ public enum Setting {
   DISK_RESERVE_BYTES(
       "disk-reserve-bytes",
       "auto",
-      "free space below which writes are refused; auto: the space for merges plus"
+      "free space below which writes are refused; auto: the space for RocksDB's compaction plus"
           + " up to 512MiB");
 
   /**

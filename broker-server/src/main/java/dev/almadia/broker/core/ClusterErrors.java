@@ -50,7 +50,7 @@ public final class ClusterErrors {
         ErrorReason.ERROR_REASON_DATA_PUT_BACK,
         "The data directory of broker "
             + brokerId
-            + " was put back to an older state (a backup, a snapshot): it has forgotten votes and"
+            + " was restored to an older state (a backup, a snapshot): it has forgotten votes and"
             + " records that it confirmed, up to round "
             + round
             + ", and is not used",

@@ -196,7 +196,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.log.writes",
       "rounds",
-      "Rounds written to the journal; one serves all partitions that wait"),
+      "Rounds (group commits) written to the journal; one serves all partitions that wait"),
   LOG_SYNCS(Kind.COUNTER, "almadia.log.syncs", "rounds", "Rounds written with fsync"),
   LOG_SYNC_TIME(
       Kind.HISTOGRAM, "almadia.log.sync", "seconds", "Duration of each fsync of the journal"),
@@ -221,9 +221,9 @@ public enum Metric {
   STORE_SYNC_TIME(
       Kind.COUNTER, "almadia.store.sync.seconds", "seconds", "Time in fsync of the journal"),
   STORE_READ_ENTRIES(
-      Kind.COUNTER, "almadia.store.read.entries", "entries", "Log entries read from the store"),
+      Kind.COUNTER, "almadia.store.read.entries", "entries", "Log entries read from local storage"),
   STORE_READ_BYTES(
-      Kind.COUNTER, "almadia.store.read.bytes", "bytes", "Bytes of entries read from the store"),
+      Kind.COUNTER, "almadia.store.read.bytes", "bytes", "Bytes of entries read from local storage"),
   STORE_CORRUPT_READS(
       Kind.COUNTER,
       "almadia.store.corrupt.reads",
@@ -314,14 +314,14 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.read.allocated.bytes",
       "bytes",
-      "Memory for reads from the disk or from other brokers that no earlier read had left free"),
+      "Memory allocated for reads from the disk or from other brokers because no buffer could be reused"),
   RAFT_LOADING_BYTES(
       Kind.GAUGE,
       "almadia.raft.loading.bytes",
       "bytes",
       "Memory reserved by running reads for lagging replicas"),
   RAFT_LOADS(
-      Kind.COUNTER, "almadia.raft.loads", "reads", "Reads from the store for lagging replicas"),
+      Kind.COUNTER, "almadia.raft.loads", "reads", "Reads from local storage for lagging replicas"),
   RAFT_REFUSED_LOADS(
       Kind.COUNTER,
       "almadia.raft.refused.loads",
@@ -485,7 +485,7 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.transaction.pending.seconds",
       "seconds",
-      "Longest time for which a coordinator led here has been retrying a partition's release"),
+      "Longest time for which a coordinator led here has been trying to make committed records visible in a partition"),
   TRANSACTION_EXPIRED(
       Kind.COUNTER,
       "almadia.transaction.expired",
@@ -495,7 +495,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.transaction.lost.records",
       "records",
-      "Committed records that a partition had lost before their release"),
+      "Committed records that a partition had lost before they became visible"),
   AUDIT_CHANGES(Kind.COUNTER, "almadia.audit.changes", "calls", "Changes written to the audit log"),
   AUDIT_REFUSALS(
       Kind.COUNTER,
@@ -564,7 +564,7 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.segments.missing",
       "segments",
-      "Listed segments that this broker has yet to copy"),
+      "Segments of its replicas that this broker has yet to copy"),
   SEGMENTS_LOST(
       Kind.GAUGE,
       "almadia.segments.lost",
@@ -585,7 +585,7 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.segment.failures",
       "jobs",
-      "Rolls and passes that failed in partitions led here"),
+      "Segment rolls and compaction passes that failed in partitions led here"),
   COMPACTION_PASSES(
       Kind.COUNTER,
       "almadia.compaction.passes",
@@ -602,12 +602,12 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.upload.late.seconds",
       "seconds",
-      "Longest time by which the age of a backup exceeds tiering.lag and the pause between manifests"),
+      "Longest time by which the backup lag exceeds tiering.lag plus the interval between manifest uploads"),
   BACKUP_AGE(
       Kind.GAUGE,
       "almadia.backup.age.seconds",
       "seconds",
-      "Age of the oldest acknowledged record that a restore would lack, of the tiered partitions led here"),
+      "Backup lag: age of the oldest acknowledged record that a restore would lack, of the tiered partitions led here"),
   OBJECT_REQUESTS(
       Kind.COUNTER,
       "almadia.object.requests",
@@ -624,12 +624,12 @@ public enum Metric {
       Kind.COUNTER,
       "almadia.object.failures",
       "",
-      "Calls of the object store that got no answer, or were refused"),
+      "Calls of the object store that got no response, or were refused"),
   OBJECTS_LOST(
       Kind.COUNTER,
       "almadia.objects.lost",
       "",
-      "Listed objects that were found missing or damaged"),
+      "Uploaded segments that were found missing or damaged"),
   QUEUE_RECORDS(
       Kind.GAUGE,
       "almadia.queue.records",
@@ -707,14 +707,14 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.mirror.lag.seconds",
       "seconds",
-      "The led partitions have all that the source had this long ago; it rises while the source is unreachable",
+      "Time by which the partitions led here are behind the source; it rises while the source is unreachable",
       "mirror",
       "topic"),
   MIRROR_STOPPED_PARTITIONS(
       Kind.GAUGE,
       "almadia.mirror.stopped.partitions",
       "partitions",
-      "Led partitions whose copy needs a person; 1 on the metadata leader for any other gap that does, with the topic * if it concerns the whole mirror",
+      "Partitions led here whose mirroring needs an operator; 1 on the metadata leader for any other problem that does, with the topic * if it concerns the whole mirror",
       "mirror",
       "topic"),
   MIRROR_INCOMPLETE_SECONDS(

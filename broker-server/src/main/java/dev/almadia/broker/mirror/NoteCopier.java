@@ -110,7 +110,7 @@ final class NoteCopier {
                     SourceNotes.gap(
                         MIRROR_GAP_KIND_LEFT_OUT,
                         List.copyOf(kept.values()),
-                        "they have run here, and keep notes that differ from the source's; check these before the next run, and run each on one side only"));
+                        "they have run here, and their commit metadata differs from the source's; check it before the next run, and run each on one side only"));
               }
               return gaps;
             });

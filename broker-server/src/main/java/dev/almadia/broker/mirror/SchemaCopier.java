@@ -74,7 +74,7 @@ public final class SchemaCopier implements Copier {
   }
 
   private static CompletableFuture<List<MirrorGap>> leftOut(String reason) {
-    String message = "schemas do not follow, because " + reason;
+    String message = "schemas are not mirrored, because " + reason;
     return CompletableFuture.completedFuture(
         List.of(
             MirrorCode.SCHEMAS_NOT_COPIED.gap(

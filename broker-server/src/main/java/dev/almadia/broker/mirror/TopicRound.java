@@ -160,7 +160,7 @@ final class TopicRound {
     if (kind == MirrorSource.Kind.OLD_ALMADIA) {
       leaveOut(
           "",
-          "labels, compression, dedup.window, retention.records, retention.group and schema checks do not follow from a source below feature level 4; set them here, or upgrade it");
+          "labels, compression, dedup.window, retention.records, retention.group and schema validation are not mirrored from a source below feature level 4; set them here, or upgrade it");
     }
     if (kind == MirrorSource.Kind.ALMADIA && !names.isEmpty()) {
       return context
@@ -247,7 +247,7 @@ final class TopicRound {
     }
     if (settings == null) {
       return skip(
-          name, "the source does not show its configs; the mirror needs the right DescribeConfigs");
+          name, "the source does not show its configs; the mirror needs the permission DescribeConfigs");
     }
     if (before != null
         && mirror.getWhole()

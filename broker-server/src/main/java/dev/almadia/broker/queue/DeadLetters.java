@@ -98,7 +98,7 @@ final class DeadLetters {
         : "Dead letters cannot be written to '"
             + name
             + (wasDenied
-                ? "' with the rights of the principal that configured the group. Grant the right again, or let a principal that has it run 'almadia queues alter --dead-letter': "
+                ? "' with the permissions of the principal that configured the group. Grant the permission again, or let a principal that has it run 'almadia queues alter --dead-letter': "
                 : "'. Fix the cause, or set another dead-letter topic: ")
             + lastError;
   }

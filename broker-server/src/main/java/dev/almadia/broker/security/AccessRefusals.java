@@ -92,7 +92,7 @@ public final class AccessRefusals {
             ErrorReason.ERROR_REASON_BROKER_STARTING,
             "Broker "
                 + brokerId
-                + " does not know the current rights yet; until then it serves only its admins setting",
+                + " does not know the current permissions yet; until then it serves only its admins setting",
             "broker_id",
             brokerId)
         .retryAfter(Errors.RETRY_AFTER_MS);

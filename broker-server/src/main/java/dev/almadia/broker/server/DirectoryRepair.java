@@ -281,7 +281,7 @@ public final class DirectoryRepair implements AutoCloseable {
                     "the journal is intact, but the replica of "
                         + (placed == null ? "the metadata" : placed.resource())
                         + (" is damaged (" + group.damage() + ")")
-                        + "; a repair cannot mend that: start the broker, and follow 'almadia cluster health' to its next step");
+                        + "; a repair cannot fix that: start the broker, and follow 'almadia cluster health' to its next step");
               }
             });
   }

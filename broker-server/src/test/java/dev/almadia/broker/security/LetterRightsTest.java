@@ -97,7 +97,7 @@ class LetterRightsTest {
 
     deny("added", "writer", "TOPIC", "w.dead");
     assertThat(killJob(group, "TOPIC_WRITE"))
-        .contains("key:writer", "Grant the right")
+        .contains("key:writer", "Grant the permission")
         .doesNotContain("dead_lettered");
     deny("removed", "writer", "TOPIC", "w.dead");
     awaitReport(group, "dead_lettered: 1");

@@ -244,7 +244,7 @@ class MirrorsCommandTest {
             target.out("mirrors create dry --dry-run --topics dry-*,typo --from " + source.kafka))
         .containsPattern("dry-new +following +3")
         .contains("dry-taken: NAME_TAKEN", "NO_TOPICS: 'typo'", "mirrors copy-access")
-        .doesNotContain("do not follow: dry-jobs");
+        .doesNotContain("are not mirrored: dry-jobs");
     target.run("mirrors describe dry").refuses(ExitCode.NOT_FOUND, "MIRROR_NOT_FOUND");
     target.run("topics describe dry-new").refuses(ExitCode.NOT_FOUND, "dry-new");
     target

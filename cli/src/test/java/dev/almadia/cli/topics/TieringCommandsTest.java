@@ -68,7 +68,7 @@ class TieringCommandsTest {
     var absent = run("topics create other --restore-from absent");
     absent.refuses(ExitCode.NOT_FOUND, "no records of topic");
     assertThat(absent.err()).doesNotContain("create it");
-    run("cluster restore --from absent").refuses(ExitCode.USAGE, "no catalog of that cluster");
+    run("cluster restore --from absent").refuses(ExitCode.USAGE, "no metadata backup of that cluster");
   }
 
   private static Cli.Run readStore(String source) {
@@ -126,7 +126,7 @@ class TieringCommandsTest {
     gone.deleteAllIn(gone.keys().catalogs());
     gone.deleteAllIn(gone.keys().manifests(GoneCluster.GROUP));
 
-    run("cluster restore --from bare").refuses(ExitCode.FAILED, "No catalog", "bare/@7");
+    run("cluster restore --from bare").refuses(ExitCode.FAILED, "No metadata backup", "bare/@7");
     assertThat(readStore("bare/@7").succeeds().out()).isEqualTo("0,1,2,3,4,5,6,7,8,");
     run("topics create bare --restore-from bare/@7").succeeds();
     assertThat(read("bare", "start:end")).isEqualTo("0,1,2,3,4,5,6,7,8,");
@@ -192,7 +192,7 @@ class TieringCommandsTest {
     assertThat(first.out()).isEqualTo("other0,");
     assertThat(first.err()).contains("2 histories", "history 2: last written");
     assertThat(readStore("forked/forked -n 1 --history 2").succeeds().out()).isEqualTo("0,");
-    readStore("forked/forked --history 3").refuses(ExitCode.NOT_FOUND, "only 2 histories");
+    readStore("forked/forked --history 3").refuses(ExitCode.NOT_FOUND, "only 2 timelines");
 
     run("cluster restore --from forked --history 2").succeeds();
     assertThat(read("forked", "0:2")).isEqualTo("0,1,");

@@ -54,7 +54,7 @@ public final class CopiedConfigs {
     }
     List<String> differences = new ArrayList<>();
     if (!leftOut.isEmpty()) {
-      differences.add("these configs do not follow: " + SafeText.of(String.join(", ", leftOut)));
+      differences.add("these configs are not mirrored: " + SafeText.of(String.join(", ", leftOut)));
     }
     long bytes = Long.parseLong(TopicConfigKeys.valueOf(values, TopicConfigKeys.MAX_MESSAGE_BYTES));
     if (bytes > batchBytesMax) {

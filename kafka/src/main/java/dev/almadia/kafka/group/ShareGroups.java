@@ -209,7 +209,7 @@ final class ShareGroups {
         && !context.allows(Permission.PERMISSION_TOPIC_WRITE, target)) {
       // Whoever chose that topic would get records that they may not read.
       throw Errors.TOPIC_AUTHORIZATION_FAILED.exception(
-          "Adding a topic to this group needs the right to write to its dead-letter topic.");
+          "Adding a topic to this group needs permission to write to its dead-letter topic.");
     }
     // A member that may only describe a topic joins as in Kafka, but creates no queue on it.
     List<String> added =

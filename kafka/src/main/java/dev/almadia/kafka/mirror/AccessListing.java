@@ -81,7 +81,7 @@ public final class AccessListing {
         ask(new DescribeAclsRequest.Builder(AclBindingFilter.ANY), DescribeAclsResponse.class);
     if (acls.error().is(Errors.SECURITY_DISABLED)) {
       found.leaveOut(
-          "the right of all users to do everything",
+          "the permission of all users to do everything",
           "the source has no ACLs; see: almadia access grant --help");
     } else {
       demandNoError(acls.data().errorCode());
@@ -151,7 +151,7 @@ public final class AccessListing {
         keyNames.isEmpty()
             ? List.of()
             : List.of(
-                "API keys do not follow; each of these needs 'almadia keys create' here once: "
+                "API keys are not copied; each of these needs 'almadia keys create' here once: "
                     + String.join(", ", keyNames)));
   }
 

@@ -21,7 +21,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 /** Collects those of Kafka's ACLs and quotas that allow no more here than there. One thread. */
 final class AccessTranslation {
   private static final String UNSEEN =
-      "super.users, allow.everyone.if.no.acl.found and rules that map principals do not follow; see: almadia access grant --help";
+      "super.users, allow.everyone.if.no.acl.found and rules that map principals are not copied; see: almadia access grant --help";
 
   private final List<Acl> acls = new ArrayList<>();
   private final Map<String, PrincipalQuota.Builder> quotas = new TreeMap<>();

@@ -97,6 +97,6 @@ public final class ClientSettings {
         return "they name " + file.getFile() + ", which cannot be read";
       }
     }
-    return "check sasl.mechanism, sasl.jaas.config with its closing semicolon, and the type and password of each store";
+    return "check sasl.mechanism, sasl.jaas.config with its closing semicolon, and the type and password of each keystore and truststore";
   }
 }

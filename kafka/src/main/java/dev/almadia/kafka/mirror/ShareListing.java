@@ -152,7 +152,7 @@ record ShareListing(SourceCalls calls) {
         group.build(),
         isHidden,
         isHidden
-            ? "its configs do not follow; give the mirror DescribeConfigs on the group"
+            ? "its configs are not mirrored; give the mirror DescribeConfigs on the group"
             : lacking);
   }
 

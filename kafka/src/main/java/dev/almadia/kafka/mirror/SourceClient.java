@@ -188,7 +188,7 @@ final class SourceClient implements AutoCloseable {
   static BrokerException malformed() {
     return MirrorErrors.ofSource(
         MirrorCode.SOURCE_UNREACHABLE.note(
-            "the source's answer does not follow Kafka's protocol; check that the address is a Kafka port"));
+            "the source's response does not follow Kafka's protocol; check that the address is a Kafka port"));
   }
 
   private static BrokerException closed() {

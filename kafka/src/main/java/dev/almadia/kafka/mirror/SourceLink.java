@@ -186,7 +186,7 @@ final class SourceLink {
                 + address
                 + (response.wasTimedOut()
                     ? " timed out"
-                    : " broke, or its answer was above 32 MiB"));
+                    : " broke, or its response was above 32 MiB"));
   }
 
   private void fail(MirrorNote why) {

@@ -193,7 +193,7 @@ final class SourceReads {
       return new Fetched.Failed(
           error == Errors.TOPIC_AUTHORIZATION_FAILED
               ? MirrorCode.SOURCE_REFUSED.note(
-                  "the mirror needs the right Read on the source's topic")
+                  "the mirror needs the permission Read on the source's topic")
               : MirrorCode.SOURCE_UNREACHABLE.note("the source answers " + error.name()));
     }
     ByteBuffer bytes = ((MemoryRecords) FetchResponse.recordsOrFail(data)).buffer();

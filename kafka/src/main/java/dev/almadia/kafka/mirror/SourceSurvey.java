@@ -79,18 +79,18 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean i
     } else if (kind != Kind.ALMADIA || !isWhole) {
       notes.add(
           MirrorCode.NOT_MIRRORED.note(
-              "schemas follow only in a whole mirror of Almadia at feature level 4; copy a registry with 'almadia schemas import'"));
+              "schemas are copied only in a whole mirror of Almadia at feature level 4; copy a registry with 'almadia schemas import'"));
     }
     notes.add(
         MirrorCode.NOT_MIRRORED.note(
-            "ACLs, quotas and users do not follow by themselves; copy them with 'almadia mirrors copy-access'"));
+            "ACLs, quotas and users are not mirrored automatically; copy them with 'almadia mirrors copy-access'"));
     notes.add(
         MirrorCode.NOT_MIRRORED.note(
-            "producers' sequences and record ids do not follow, so a resend across the move is a duplicate"));
+            "producers' sequences and record ids are not mirrored, so a resend across the move is a duplicate"));
     if (kind == Kind.KAFKA) {
       notes.add(
           MirrorCode.NOT_MIRRORED.note(
-              "the configs of consumer groups, such as consumer.session.timeout.ms, do not follow; set them here with kafka-configs.sh"));
+              "the configs of consumer groups, such as consumer.session.timeout.ms, are not mirrored; set them here with kafka-configs.sh"));
       notes.add(
           MirrorCode.DIFFERS.note(
               "max.message.bytes also limits a record before its compression here; if producers send larger records, raise it on the source"));
@@ -131,7 +131,7 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean i
                           (isWhole
                                   ? "the source is below feature level 4"
                                   : "this mirror is not whole")
-                              + ", so share groups and queue groups do not follow: "
+                              + ", so share groups and queue groups are not mirrored: "
                               + SafeText.of(names)));
             });
   }

@@ -216,7 +216,7 @@ record S3Errors(String proxy) {
       advice =
           root instanceof SdkException
               ? why
-              : "its answer is not understood; check that object-endpoint is an S3 server";
+              : "its response is not understood; check that object-endpoint is an S3 server";
     }
     return ObjectStoreException.unavailable(advice + route());
   }

@@ -260,13 +260,13 @@ final class S3Store implements ObjectStore {
       for (int filled = 0; filled < bytes.length; ) {
         int count = body.read(bytes, filled, bytes.length - filled);
         if (count < 0) {
-          throw new EOFException("the answer broke off");
+          throw new EOFException("the response broke off");
         }
         filled += count;
         onBytes.run();
       }
     } catch (IOException e) {
-      throw RetryableException.create("the answer broke off", e);
+      throw RetryableException.create("the response broke off", e);
     }
   }
 

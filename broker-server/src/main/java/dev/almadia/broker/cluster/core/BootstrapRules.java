@@ -132,7 +132,7 @@ public final class BootstrapRules {
                   asker.brokerId())
               .with(
                   Obstacles.HINT,
-                  "start it on the right data directory, or with join set to that broker; for a new cluster, stop that broker and start all founders again");
+                  "start it on the right data directory, or with join set to that broker; for a new cluster, stop that broker and start all initial brokers again");
       return new Verdict(Step.WAIT, Collections.emptySortedMap(), null, error);
     }
     return hasListened ? verdict : new Verdict(Step.WAIT, Collections.emptySortedMap(), null, null);

@@ -100,7 +100,7 @@ public final class TransactionRequests {
         ? invalid(
             "after",
             bytes.size() + " bytes",
-            "must be another handle of the same deciding log; begin with 'like'")
+            "must be another handle of the same transaction coordinator; begin with 'like'")
         : Decision.accept(commit.setAfterId(after.value().toString()));
   }
 

@@ -206,7 +206,7 @@ public record Completeness(
           MirrorCode.NO_TOPICS.gap(
               MIRROR_GAP_KIND_BLOCKED,
               "",
-              "the mirror has no topic; check its patterns, and its right Describe on the source"));
+              "the mirror has no topic; check its patterns, and its permission Describe on the source"));
     }
     return gaps;
   }

@@ -69,7 +69,7 @@ public record CopiedSettings(Mirror mirror, Topic original, long batchBytesMax) 
         TopicMirrors.differences(applyTo(here), applyTo(here, Scope.WHOLE), Scope.WHOLE);
     if (!local.isEmpty()) {
       leftOut.add(
-          "these settings differ from the source's, and do not follow: "
+          "these settings differ from the source's, and are not mirrored: "
               + String.join(", ", local)
               + "; at feature level 4, run: almadia mirrors alter "
               + mirror.getMirror()
@@ -86,10 +86,10 @@ public record CopiedSettings(Mirror mirror, Topic original, long batchBytesMax) 
     }
     if (TopicTiering.isOn(there) && !TopicTiering.isOn(here.getConfig())) {
       leftOut.add(
-          "tiering does not follow; without tiering=on, all records stay on the disks here");
+          "tiering is not mirrored; without tiering=on, all records stay on the disks here");
     }
     if (TopicConfigs.isSynced(there) && !TopicConfigs.isSynced(here.getConfig())) {
-      leftOut.add("durability does not follow; it is synced on the source, and buffered here");
+      leftOut.add("durability is not mirrored; it is synced on the source, and buffered here");
     }
     if (TopicConfigs.checkKnownSettings(there).isRefused()) {
       leftOut.add("the source has settings of a later version; upgrade this cluster");

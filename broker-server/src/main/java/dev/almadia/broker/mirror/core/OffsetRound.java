@@ -339,9 +339,9 @@ public final class OffsetRound {
         verdict.lacks(
             MIRROR_GAP_KIND_LEFT_OUT,
             topic,
-            "it has run here, so it no longer follows, but has reached "
+            "it has run here, so it is no longer mirrored, but has reached "
                 + place(offset)
-                + " on the source; run 'almadia groups delete' here to let it follow, or delete it there");
+                + " on the source; run 'almadia groups delete' here to mirror it again, or delete it there");
       }
     }
     return changed;

@@ -149,7 +149,7 @@ public final class QueuePlan {
         gap(
             LEFT_OUT,
             topic.name(),
-            "it has run here, so it no longer follows, and jobs that the source has finished since may run twice"
+            "it has run here, so it is no longer mirrored, and jobs that the source has finished since may run twice"
                 + toFollowAgain());
       } else if (topic.isMirrored() && runsThere) {
         gap(

@@ -51,7 +51,7 @@ public record SourceNotes(
           continue;
         }
       }
-      return leftOut(why + ", and does not follow; exclude it with the pattern '!TOPIC'");
+      return leftOut(why + ", and is not mirrored; exclude it with the pattern '!TOPIC'");
     }
     return behind;
   }
@@ -80,9 +80,9 @@ public record SourceNotes(
     return MirrorCode.GROUPS_NOT_COPIED.gap(
         kind,
         "",
-        "the notes of producers "
+        "the commit metadata of producers "
             + (notes.isEmpty() ? "" : "(" + names + ") ")
-            + "are not copied: "
+            + "is not copied: "
             + why);
   }
 }

@@ -64,7 +64,7 @@ public final class UnreadableEntries {
     String what =
         "cannot be read on broker " + broker.brokerId() + " (" + failure.getMessage() + ")";
     if (store.awaitsMending(failure) && store.lastingDamage().isEmpty()) {
-      return errors.pending(offset, toOffset, what + ", and wait until that file is mended");
+      return errors.pending(offset, toOffset, what + ", and wait until that file is repaired");
     }
     if (isLastCopy(failure)) {
       return errors.corrupt(offset, toOffset, what + ", and no other replica has them intact");

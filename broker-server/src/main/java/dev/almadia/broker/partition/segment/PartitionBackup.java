@@ -198,7 +198,7 @@ final class PartitionBackup {
       return Async.refused(
           TopicErrors.restoring(restoring.topic().name(), restoring.partition().partition())
               .withAdvice(
-                  "wait for it. If 'almadia doctor' says that the restore waits for a missing object, restore the topic from the other history, and delete this one"));
+                  "wait for it. If 'almadia doctor' says that the restore waits for a missing object, restore the topic from the other timeline, and delete this one"));
     }
     return isReady()
         ? sweep.discard().thenCompose(response -> verify().thenApply(ok -> response))

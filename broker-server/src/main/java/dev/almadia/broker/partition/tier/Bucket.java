@@ -211,8 +211,8 @@ public final class Bucket {
       throw ObjectStoreException.unavailable(
           "it lacks this cluster's "
               + keys().marker()
-              + ", so it is unmounted, emptied or another one;"
-              + " all brokers need the same object-store. If the right store has lost its content: almadia store mark");
+              + ", so it is not mounted, was emptied, or is the wrong one;"
+              + " all brokers need the same object-store. If the right object store has lost its content: almadia store mark");
     }
     return Ok.OK;
   }

@@ -226,7 +226,7 @@ final class PartitionFolder {
     if (rebuilt.forkOffset() >= 0) {
       doubt(
           rebuilt.forkOffset(),
-          "may have records of another history from offset " + rebuilt.forkOffset() + " on");
+          "may have records of a diverged timeline from offset " + rebuilt.forkOffset() + " on");
     }
     String tail = "may lack offsets from " + end + " on: ";
     if (!damaged.isEmpty()) {
@@ -235,7 +235,7 @@ final class PartitionFolder {
     if (tip != null) {
       doubt(end, tail + "its newest manifest " + tip.head().key() + " cannot be read");
     } else if (!all.isEmpty()) {
-      doubt(end, tail + "its folder has only manifests of another history");
+      doubt(end, tail + "its folder has only manifests of a diverged timeline");
     }
     return rebuilt.list();
   }

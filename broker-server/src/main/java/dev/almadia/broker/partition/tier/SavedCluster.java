@@ -90,7 +90,7 @@ public final class SavedCluster {
         Errors.invalid(
             field,
             clusterId,
-            "the object store has no catalog of that cluster; it has "
+            "the object store has no metadata backup of that cluster; it has "
                 + (known.isEmpty() ? "no cluster at all" : String.join(", ", known))));
   }
 
@@ -120,14 +120,14 @@ public final class SavedCluster {
     throw new BrokerException(
         BrokerError.of(
             ErrorReason.ERROR_REASON_DATA_CORRUPTION,
-            "No catalog in "
+            "No metadata backup in "
                 + keys.catalogs()
                 + " can be read"
-                + (histories.size() > 1 ? " for history " + number + " of " + histories.size() : "")
+                + (histories.size() > 1 ? " for timeline " + number + " of " + histories.size() : "")
                 + ", so the names of the topics are unknown; "
                 + (folders.isEmpty()
                     ? "that cluster has no folders of partitions either"
-                    : "put one back, or " + byFolder(folders))));
+                    : "restore one, or " + byFolder(folders))));
   }
 
   private String byFolder(List<Long> folders) {
@@ -187,12 +187,12 @@ public final class SavedCluster {
   private String whyAbsent(ObjectStore store, String name) {
     for (int index = 0; index < histories.size(); index++) {
       if (!named(histories.get(index).catalog(), name).isEmpty()) {
-        return "it is not in history " + number + "; choose history " + (index + 1);
+        return "it is not in timeline " + number + "; choose timeline " + (index + 1);
       }
     }
     List<String> problems = problems(store);
     return problems.isEmpty()
-        ? "no catalog names it: check the name. A new topic is saved within a minute,"
+        ? "no metadata backup names it: check the name. A new topic is saved within a minute,"
             + " and a deleted one stays for object-keep-deleted-ms"
         : String.join("; ", problems);
   }
@@ -228,14 +228,14 @@ public final class SavedCluster {
     Tip<Catalog> tip = chosen.tip();
     if (tip != null && tip.isHeadLost()) {
       problems.add(
-          "the newest catalog "
+          "the newest metadata backup "
               + tip.head().key()
               + " cannot be read, so topics, partitions, settings and offsets may be lacking that are newer than "
               + Instant.ofEpochMilli(chosen.catalog().getTimeMs()));
     }
     List<Long> unnamed = newerFolders(store);
     if (!unnamed.isEmpty()) {
-      problems.add("some partitions are newer than the catalog; " + byFolder(unnamed));
+      problems.add("some partitions are newer than the metadata backup; " + byFolder(unnamed));
     }
     return problems;
   }
@@ -316,7 +316,7 @@ public final class SavedCluster {
               "history",
               String.valueOf(number),
               "the object store has only "
-                  + (found.size() == 1 ? "one history" : found.size() + " histories")
+                  + (found.size() == 1 ? "one timeline" : found.size() + " timelines")
                   + " of it"));
     }
   }

@@ -50,7 +50,7 @@ public final class StoreMarker {
     boolean hasFirst = isFirstIntact || Bucket.has(store, first);
     if (isFirstIntact || !Bucket.has(store, second)) {
       if (!hasFirst) {
-        throw ObjectStoreException.unavailable("both copies of the marker are missing");
+        throw ObjectStoreException.unavailable("both copies of the cluster-id object are missing");
       }
       copy(store, first, second);
     }
@@ -60,7 +60,7 @@ public final class StoreMarker {
     try {
       store.copy(from, to);
     } catch (ObjectStoreException e) {
-      throw ObjectStoreException.unavailable("the marker cannot be restored: " + e.getMessage());
+      throw ObjectStoreException.unavailable("the cluster-id object cannot be restored: " + e.getMessage());
     }
   }
 

@@ -153,7 +153,7 @@ public final class ChecksumChannel extends ForwardingChannel {
       R message = MessageChecksum.read(isChecked ? checksum : null, stream, method::parseResponse);
       if (message == null) {
         isDamaged = true;
-        call.cancel("an answer was damaged", null);
+        call.cancel("a response was damaged", null);
         return;
       }
       messages++;

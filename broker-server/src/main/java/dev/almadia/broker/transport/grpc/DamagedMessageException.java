@@ -21,7 +21,7 @@ final class DamagedMessageException extends RuntimeException implements Expected
 
   /** A corrupted response; the outcome of the request is unknown. */
   static DamagedMessageException answer() {
-    return new DamagedMessageException(false, "the answer was damaged on its way");
+    return new DamagedMessageException(false, "the response was damaged on its way");
   }
 
   /** Whether it is certain that nothing was done. */

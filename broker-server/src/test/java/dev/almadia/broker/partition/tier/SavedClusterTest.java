@@ -267,7 +267,7 @@ class SavedClusterTest {
     segment("2-2-0-3", 10, 12, false);
 
     assertThat(ends(1)).containsExactly(10L, 12L);
-    assertThat(gaps()).singleElement().asString().contains("another history from offset 10");
+    assertThat(gaps()).singleElement().asString().contains("a diverged timeline from offset 10");
   }
 
   @Test

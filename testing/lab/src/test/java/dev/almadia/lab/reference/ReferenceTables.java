@@ -149,16 +149,16 @@ final class ReferenceTables {
     return out.toString().stripTrailing() + "\n";
   }
 
-  /** A finding that has a recipe links to it, because the recipe has its causes and remedies. */
+  /** A finding that has a runbook links to it, because the runbook has its causes and remedies. */
   private static String findings() {
-    String recipes = read(Path.of("../..", "docs", "alerts.md"));
-    StringJoiner links = new StringJoiner(",\n", "These findings have a recipe:\n", ".\n\n");
+    String runbooks = read(Path.of("../..", "docs", "alerts.md"));
+    StringJoiner links = new StringJoiner(",\n", "These findings have a runbook:\n", ".\n\n");
     StringBuilder out = new StringBuilder();
     for (String code : Explanations.all().keySet()) {
       if (Reasons.find(code).isPresent()) {
         continue;
       }
-      if (recipes.contains("\n## " + code + "\n")) {
+      if (runbooks.contains("\n## " + code + "\n")) {
         links.add("[%s](alerts.md#%s)".formatted(code, code.toLowerCase(Locale.ROOT)));
       } else {
         explain(out, code);

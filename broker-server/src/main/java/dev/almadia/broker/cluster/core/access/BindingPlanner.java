@@ -190,7 +190,7 @@ public final class BindingPlanner {
       } else if (!pattern.equals("*") && !SUBJECT_PREFIX.matcher(name).matches()) {
         rule = "must be a name, a prefix followed by *, or * alone";
       } else if (TopicSchemas.ownerOf(pattern) != null) {
-        rule = "this subject has the rights of its topic; name the topic instead";
+        rule = "this subject has the permissions of its topic; name the topic instead";
       }
       if (!rule.isEmpty()) {
         return Decision.refuse(Errors.invalid("binding.subject_patterns", pattern, rule));

@@ -67,21 +67,21 @@ public final class BackupFindings {
                   + (report.getLostObjects() > 1
                       ? "; and " + (report.getLostObjects() - 1) + " more"
                       : ""),
-              "a replica that has the file uploads it again. If this stays, put the object back or give those records up: "
+              "a replica that has the file uploads it again. If this persists, restore the object or give those records up: "
                   + RepairHints.giveUp(partition)
                   + "; see: almadia explain OBJECT_LOST"));
     }
   }
 
   public void addCatalog(int broker, CatalogReport report) {
-    addFailure(broker, "the catalog", report.getProblem());
+    addFailure(broker, "the metadata backup", report.getProblem());
     if (report.getBackupAgeMs() > LATE_MS_MAX) {
       findings.add(
           finding(
               "UPLOADS_LATE",
               Severity.SEVERITY_WARNING,
               "cluster",
-              "the catalog has lacked a tiered partition for over ten minutes, so a restore would lack it",
+              "the metadata backup has lacked a tiered partition for over ten minutes, so a restore would lack it",
               "check the object store, and the network to it"));
     }
     if (report.getForeignObjects() > 0) {
@@ -90,7 +90,7 @@ public final class BackupFindings {
               "OTHER_HISTORY",
               Severity.SEVERITY_WARNING,
               "cluster",
-              "the object store has catalogs or folders of another history of this cluster ("
+              "the object store has metadata backups or folders from a diverged timeline of this cluster ("
                   + report.getForeignObjects()
                   + "), so nothing is deleted there",
               OTHER_HISTORY_HINT));
@@ -140,7 +140,7 @@ public final class BackupFindings {
                             "topics/" + topic.getKey(),
                             "the folders of topic '"
                                 + topic.getKey()
-                                + "' in the object store have segments or manifests of another history ("
+                                + "' in the object store have segments or manifests from a diverged timeline ("
                                 + topic.getValue()
                                 + "), which may be the only copy of some records",
                             OTHER_HISTORY_HINT)))
@@ -163,7 +163,7 @@ public final class BackupFindings {
                                 + "' has yet to copy "
                                 + topic.getValue()
                                 + " bytes from the source of its restore",
-                            "keep the source's folder in the store until this note has gone")),
+                            "keep the source's folder in the object store until this finding clears")),
             waitingSweeps.stream()
                 .limit(NAMED_MAX)
                 .map(
@@ -174,7 +174,7 @@ public final class BackupFindings {
                             "topics/" + topic,
                             "unneeded objects of topic '"
                                 + topic
-                                + "' stay in the store, because a topic that was restored from it may read them",
+                                + "' stay in the object store, because a topic that was restored from it may read them",
                             "they go when that topic has copied them; it may be in another cluster")))
         .toList();
   }

@@ -58,7 +58,7 @@ public final class Obstacles {
           of(
               "DATA_PUT_BACK",
               brokerId,
-              "is not used, because its data directory was put back to an older state",
+              "is not used, because its data directory was restored to an older state",
               hint != null
                   ? hint
                   : "start the other brokers; if they hold all its data, it is rebuilt from them; otherwise its log says what to do");

@@ -56,7 +56,7 @@ public final class RepairHints {
             ? "if it stays"
             : "the replica is rebuilt once the others have a majority without it, so start them; if they cannot have one")
         + (needsRepair
-            ? ", stop this broker, and run: " + repair("DIR") + "; if that cannot mend it: "
+            ? ", stop this broker, and run: " + repair("DIR") + "; if that cannot repair it: "
             : ": ")
         + recoverAll(replicas);
   }

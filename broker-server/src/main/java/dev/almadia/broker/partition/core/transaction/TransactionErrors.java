@@ -63,7 +63,7 @@ public final class TransactionErrors {
         "Transaction "
             + id
             + " ended too long ago, and its outcome is no longer kept. Look at the group's"
-            + " offsets, the producer's note or the records",
+            + " offsets, the producer's commit metadata (note) or the records",
         ID,
         id,
         "state",
