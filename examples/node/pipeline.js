@@ -17,7 +17,8 @@ const api = /** @type {any} */ (grpc.loadPackageDefinition(loader.loadSync(files
 const [servers, source, target, member_id] = process.argv.slice(2);
 const group = `${target}-workers`;
 const KEEPALIVE = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 5_000 };
-const FATAL = [grpc.status.INVALID_ARGUMENT, grpc.status.NOT_FOUND, grpc.status.UNIMPLEMENTED];
+const { INVALID_ARGUMENT, NOT_FOUND, UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED } = grpc.status;
+const FATAL = [INVALID_ARGUMENT, NOT_FOUND, UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED];
 
 /** Files an event under its customer and under its order. This may run twice for an event, but only one result is committed. */
 const transform = (/** @type {Event} */ { key, value }) => [{ key, value }, { key: Buffer.from(JSON.parse(`${value}`).order), value }];

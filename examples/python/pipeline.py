@@ -18,7 +18,8 @@ from almadia.v1.transaction_service_pb2 import BeginTransactionRequest
 SERVERS, SOURCE, TARGET, MEMBER_ID = sys.argv[1:]
 GROUP = f"{TARGET}-workers"
 KEEPALIVE = [("grpc.keepalive_time_ms", 10_000), ("grpc.keepalive_timeout_ms", 5_000), ("grpc.http2.max_pings_without_data", 0)]
-FATAL = (grpc.StatusCode.INVALID_ARGUMENT, grpc.StatusCode.NOT_FOUND, grpc.StatusCode.UNIMPLEMENTED)
+FATAL = (grpc.StatusCode.INVALID_ARGUMENT, grpc.StatusCode.NOT_FOUND, grpc.StatusCode.UNIMPLEMENTED,
+         grpc.StatusCode.UNAUTHENTICATED, grpc.StatusCode.PERMISSION_DENIED)
 
 
 def process(event: Record) -> list[Record]:
