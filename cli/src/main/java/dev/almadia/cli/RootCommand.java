@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
 /** The root of the command tree. */
 @Command(
     name = "almadia",
-    description = "Almadia: an event-streaming broker, and the command to run and use it.",
+    description = "Almadia: an event-streaming broker, and the CLI to run and use it.",
     footer = {
       "  almadia demo  # three brokers to try out",
       "  almadia topics create orders --partitions 6",

@@ -62,7 +62,7 @@ final class BenchConsumeCommand extends ClientCommand {
 
   @Option(
       names = "--from",
-      paramLabel = "PLACE",
+      paramLabel = "POSITION",
       description = "start, end (default), or an offset, the same in all partitions")
   private String from = END;
 

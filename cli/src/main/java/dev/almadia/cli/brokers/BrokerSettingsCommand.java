@@ -23,7 +23,7 @@ final class BrokerSettingsCommand extends AdminCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "BROKER",
-      description = "Broker id; without one, the broker that answers")
+      description = "Broker id; without one, the broker that responds")
   private int brokerId;
 
   @Override

@@ -95,7 +95,7 @@ public final class ClusterCommand {
       name = "health",
       description = {
         "Check the cluster's health, and show each problem with its remedy.",
-        "Exit code 0 if healthy, 10 if not, 6 if no broker answers."
+        "Exit code 0 if healthy, 10 if not, 6 if no broker responds."
       },
       footer = {
         "  almadia cluster health",

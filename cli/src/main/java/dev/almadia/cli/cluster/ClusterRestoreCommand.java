@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     name = "restore",
     description = {
       "Create another cluster's topics, schemas, access rules, consumer offsets and queue groups from the object store, with all uploaded records.",
-      "It can be repeated, and then adds what is missing. Exit code 7 if something may be lacking."
+      "It can be repeated, and then adds what is missing. Exit code 7 if the restore may be incomplete."
     },
     footer = {
       "  almadia cluster restore --from CLUSTER_ID --dry-run",
@@ -35,7 +35,7 @@ final class ClusterRestoreCommand extends AdminCommand {
       names = "--from",
       required = true,
       paramLabel = "CLUSTER_ID",
-      description = "The cluster to restore; the error for an unknown one lists those in the store")
+      description = "The cluster to restore; the error for an unknown one lists those in object storage")
   private String clusterId = "";
 
   @Option(names = "--history", paramLabel = "N", description = RestoredTopics.HISTORY_HELP)
@@ -81,7 +81,7 @@ final class ClusterRestoreCommand extends AdminCommand {
             + Units.count(response.getTopicsCount(), "topic")
             + " and "
             + Units.count(response.getGroups(), "consumer group")
-            + " from the catalog of "
+            + " from the metadata backup of "
             + Units.instant(response.getCatalogTimeMs())
             + "; what an earlier run has restored stays as it is");
     if (response.getSchemas() > 0) {

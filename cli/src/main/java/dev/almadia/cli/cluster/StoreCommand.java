@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 /** The {@code store} commands. */
 @Command(
     name = "store",
-    description = "Decide about an object store that was emptied, or has another history.",
+    description = "Resolve problems with object storage: an emptied bucket, or a diverged timeline.",
     footer = {"  almadia store mark", "  almadia store discard-other-histories", ""},
     commandListHeading = "%nCommands:%n",
     subcommands = {StoreCommand.Mark.class, StoreCommand.Discard.class})
@@ -32,8 +32,8 @@ public final class StoreCommand {
   @Command(
       name = "mark",
       description = {
-        "Make the brokers' object store this cluster's again, after it has lost the marker.",
-        "The brokers then upload what they still have. Do not use it for a store that is only unmounted."
+        "Write the cluster-id object again, so that the brokers accept a bucket that has lost it.",
+        "The brokers then upload what they still have. Do not use it if the storage is only unmounted."
       },
       footer = {"  almadia store mark", ""})
   static final class Mark extends AdminCommand {
@@ -51,7 +51,7 @@ public final class StoreCommand {
       if (!yes && !response.getWasMarked()) {
         Confirmation.ask(
             console,
-            "New records will go to the store that the brokers see now. Records that are only in another store cannot be read.",
+            "New records will go to the object storage that the brokers see now. Records that are only in another bucket or directory cannot be read.",
             "mark",
             "marking the object store needs --yes");
         response = admin.markObjectStore(MarkObjectStoreRequest.getDefaultInstance(), timeout);
@@ -67,7 +67,7 @@ public final class StoreCommand {
   @Command(
       name = "discard-other-histories",
       description = {
-        "Delete the objects that another copy of this cluster's data directories has written.",
+        "Delete the objects of diverged timelines, which another copy of this cluster's data directories has written.",
         "Exit code 7 if some stay, because a restored topic still reads them."
       },
       footer = {"  almadia store discard-other-histories", ""})
@@ -82,9 +82,9 @@ public final class StoreCommand {
       if (!yes) {
         Confirmation.ask(
             console,
-            "This deletes the records that only another history has. If that copy of the cluster still runs, it loses its uploaded records.",
+            "This deletes the records that only a diverged timeline has. If that copy of the cluster still runs, it loses its uploaded records.",
             "discard",
-            "discarding other histories needs --yes");
+            "discarding diverged timelines needs --yes");
       }
       DiscardOtherHistoriesResponse response =
           admin.discardOtherHistories(

@@ -44,7 +44,7 @@ final class BucketReader {
       names = "--history",
       paramLabel = "N",
       description =
-          "With --from-store: which history to read, if the store has several (default 1)")
+          "With --from-store: which timeline to read, if the bucket has diverged ones (default 1)")
   private @Nullable Integer history;
 
   void checkUnused() {
@@ -93,7 +93,7 @@ final class BucketReader {
     /** Decodes with the registry that the cluster has saved. */
     Decoder decoder(RecordSink sink, String message) {
       if (!cluster.newestCatalog().hasRegistry()) {
-        sink.say("almadia: the store has no schema registry of this cluster");
+        sink.say("almadia: object storage has no schema registry of this cluster");
       }
       RecordDecoder decoder =
           new RecordDecoder(
@@ -175,7 +175,7 @@ final class BucketReader {
       throw new CliException(
           ExitCode.NOT_FOUND,
           clusters.isEmpty()
-              ? "no cluster has a catalog or a partition's folder there; check --from-store"
+              ? "no cluster has a metadata backup or a partition's folder there; check --from-store"
               : "several clusters are there; write CLUSTER_ID/TOPIC with one of "
                   + String.join(", ", clusters));
     }

@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "  almadia consume orders                         # new records, as they come",
       "  almadia consume orders --offset start --until-end",
-      "  almadia consume orders --offset -10 -n 10 -f '%%p/%%o %%k: %%v\\n'",
+      "  almadia consume orders --offset -10 -n 10 --until-end -f '%%p/%%o %%k: %%v\\n'",
       "  almadia consume orders -O @-1h:now -p 0,3",
       "  almadia consume orders --decode                # Avro or Protobuf as JSON",
       "  almadia consume orders -O start:@2026-09-01 --key-prefix customer-7",

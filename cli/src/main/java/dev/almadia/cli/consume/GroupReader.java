@@ -53,7 +53,7 @@ final class GroupReader {
 
   @Option(
       names = "--from",
-      paramLabel = "PLACE",
+      paramLabel = "POSITION",
       description =
           "With -g: where to start without a committed offset: start (default), end, -100, @-1h")
   @Nullable String from;

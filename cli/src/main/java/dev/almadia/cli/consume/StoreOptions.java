@@ -19,31 +19,31 @@ final class StoreOptions {
   @Option(
       names = "--store-endpoint",
       paramLabel = "URL",
-      description = "As the broker's object-endpoint")
+      description = "With --from-store: the S3 endpoint, like the broker's object-endpoint")
   private String endpoint = "";
 
   @Option(
       names = "--store-region",
       paramLabel = "REGION",
-      description = "As the broker's object-region")
+      description = "With --from-store: the bucket's region, like the broker's object-region")
   private String region = "";
 
   @Option(
       names = "--store-credentials",
       paramLabel = "SOURCE",
-      description = "As the broker's object-credentials")
+      description = "With --from-store: where to get credentials, like the broker's object-credentials")
   private String credentials = "";
 
   @Option(
       names = "--store-addressing",
       paramLabel = "STYLE",
-      description = "As the broker's object-addressing")
+      description = "With --from-store: how URLs name the bucket, like the broker's object-addressing")
   private String addressing = "";
 
   @Option(
       names = "--store-tls-ca",
       paramLabel = "FILE",
-      description = "As the broker's object-tls-ca")
+      description = "With --from-store: the CAs to trust, like the broker's object-tls-ca")
   private String caFile = "";
 
   void checkUnused() {

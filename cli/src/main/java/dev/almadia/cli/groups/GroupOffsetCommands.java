@@ -63,7 +63,7 @@ final class GroupOffsetCommands {
         names = "--fail-above",
         paramLabel = "RECORDS",
         description =
-            "Exit with 10 if the lag exceeds this many records, or a partition did not answer")
+            "Exit with 10 if the lag exceeds this many records, or a partition did not respond")
     private @Nullable Long failAbove;
 
     @Override
@@ -135,7 +135,7 @@ final class GroupOffsetCommands {
 
     @Option(
         names = "--to",
-        paramLabel = "PLACE",
+        paramLabel = "POSITION",
         description = "start, end, 47, -100 (offsets before the end), @-1h, @2026-09-01")
     private @Nullable String to;
 

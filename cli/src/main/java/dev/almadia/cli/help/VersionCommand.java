@@ -18,7 +18,7 @@ import picocli.CommandLine.IVersionProvider;
 /** Prints the version of this command, and of a broker if one answers. */
 @Command(
     name = "version",
-    description = "Show the version of this command, and of the broker if one answers.",
+    description = "Show the version of the CLI, and of the broker if one responds.",
     footer = {"  almadia version", "  almadia version -o json", ""})
 public final class VersionCommand extends ClientCommand {
   @Override

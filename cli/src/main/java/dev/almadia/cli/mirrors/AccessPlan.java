@@ -216,7 +216,7 @@ final class AccessPlan {
       leftOut.add(
           "the password of "
               + user
-              + ": this name has rights of its own here; if it is the same user, use 'almadia keys password'");
+              + ": this name has permissions of its own here; if it is the same user, use 'almadia keys password'");
     } else {
       set(
           List.of("password of " + user),

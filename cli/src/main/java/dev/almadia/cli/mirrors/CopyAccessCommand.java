@@ -63,7 +63,7 @@ final class CopyAccessCommand extends MirrorCommand {
 
   @Option(
       names = "--replace-passwords",
-      description = "Also set those of users who have one here. Their connections end")
+      description = "Also replace passwords that exist here. Their connections end")
   private boolean replacesPasswords;
 
   @Option(
@@ -77,7 +77,7 @@ final class CopyAccessCommand extends MirrorCommand {
           "Remove ACLs and quotas that the source lacks; if it is Almadia, also roles and passwords")
   private boolean prunes;
 
-  @Option(names = "--yes", description = "Do not ask")
+  @Option(names = "--yes", description = "Do not ask for confirmation")
   private boolean yes;
 
   @Mixin private DryRunOption dry;
@@ -200,6 +200,6 @@ final class CopyAccessCommand extends MirrorCommand {
     }
     console.say("made " + all);
     unconfirmed.forEach(
-        id -> console.say("warning: broker " + id + " uses the old rights until it has caught up"));
+        id -> console.say("warning: broker " + id + " uses the old permissions until it has caught up"));
   }
 }

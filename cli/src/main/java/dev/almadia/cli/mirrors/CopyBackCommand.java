@@ -29,8 +29,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "copy-back",
     description = {
-      "Append promoted topics' new records to the source, at the same offsets.",
-      "Stop their clients, and name all topics of an application at once. It also moves consumer groups and share groups forward there, even before a promotion, and it resumes. If new offsets have a gap, it writes nothing and exits with 4."
+      "Roll back a migration: append promoted topics' new records to the source, at the same offsets.",
+      "Stop their clients, and name all topics of an application at once. It also moves consumer groups and share groups forward there, even before a promotion. If it is interrupted, run it again to resume. If new offsets have a gap, it writes nothing and exits with 4."
     },
     footer = {
       "  almadia mirrors copy-back old --all --to kafka-1:9092",
@@ -153,7 +153,7 @@ final class CopyBackCommand extends MirrorCommand {
     console.say("copied " + summary(planned, moved));
     console.say(
         planned.isEmpty()
-            ? "a group that has returned follows again after 'almadia groups delete' here"
+            ? "a group that has moved back to the source is mirrored again after 'almadia groups delete' here"
             : "the mirror reports these records as SOURCE_WRITTEN until you delete it or the topics here");
     if (!failures.isEmpty()) {
       throw incomplete(String.join("; ", failures));

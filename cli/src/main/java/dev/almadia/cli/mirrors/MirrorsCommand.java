@@ -84,7 +84,7 @@ public final class MirrorsCommand {
         names = "--rate",
         paramLabel = "SIZE",
         converter = Units.SizeConverter.class,
-        description = "Most bytes per second for each broker (default of a new mirror: 100MiB)")
+        description = "Maximum bytes per second for each broker (default of a new mirror: 100MiB)")
     private @Nullable Long rate;
 
     @Option(
@@ -112,7 +112,7 @@ public final class MirrorsCommand {
       name = "create",
       description = {
         "Mirror topics of a Kafka or Almadia cluster.",
-        "They are read-only here until they are promoted. Topics that match later follow too."
+        "They are read-only here until they are promoted. Topics that match later are mirrored too."
       },
       footer = {
         "  almadia mirrors create old --from kafka-1:9092 --dry-run",
@@ -174,7 +174,7 @@ public final class MirrorsCommand {
       name = "alter",
       description = {
         "Change a mirror's address, patterns or rate.",
-        "A topic that is mirrored already goes on until it is promoted or deleted."
+        "A topic that is already mirrored stays so until it is promoted or deleted."
       },
       footer = {
         "  almadia mirrors alter old --topics 'orders,pay-*,!pay-test'",
@@ -197,7 +197,7 @@ public final class MirrorsCommand {
             "Replace this topic's records here with the source's. Its local settings and its queues stay")
     private String copyAnew = "";
 
-    @Option(names = "--yes", description = "Do not ask")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     @Override
@@ -270,7 +270,7 @@ public final class MirrorsCommand {
         description = "Also delete the topics here that are still mirrored")
     private boolean deleteTopics;
 
-    @Option(names = "--yes", description = "Do not ask")
+    @Option(names = "--yes", description = "Do not ask for confirmation")
     private boolean yes;
 
     @Override
@@ -312,7 +312,7 @@ public final class MirrorsCommand {
                   warn(
                       "group '"
                           + group.getGroup()
-                          + "' has not moved, and its offsets no longer follow"));
+                          + "' has not moved, and its offsets are no longer mirrored"));
     }
 
     private void warn(String text) {

@@ -52,7 +52,7 @@ final class PromoteCommand extends MirrorCommand {
   @Option(
       names = "--skip",
       paramLabel = "N",
-      description = "With --force: leave N offsets unused behind the source's last known end")
+      description = "With --force: leave N offsets unused after the source's last known end")
   private long skip;
 
   @Option(
@@ -60,10 +60,10 @@ final class PromoteCommand extends MirrorCommand {
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
       description =
-          "Then give up with exit code 6, and promote nothing; from 6s to 1h (default 1m)")
+          "After this time, give up with exit code 6, and promote nothing; from 6s to 1h (default 1m)")
   private Duration limit = Duration.ofMinutes(1);
 
-  @Option(names = "--yes", description = "Do not ask")
+  @Option(names = "--yes", description = "Do not ask for confirmation")
   private boolean yes;
 
   @Override

@@ -88,7 +88,7 @@ final class TopicReturn {
           place
               + " has no record at offset "
               + gap
-              + ", as after a transaction, and Kafka cannot skip an offset; see 'The way back' in docs/mirrors.md");
+              + ", as after a transaction, and Kafka cannot skip an offset; see 'Rollback' in docs/mirrors.md");
     }
   }
 

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
     description = "List replica moves with their progress and blockers.",
     footer = {"  almadia partitions moves", "  almadia partitions moves orders -o jsonl", ""})
 final class MovesCommand extends ClientCommand {
-  @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
+  @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Only this topic (default: all)")
   private @Nullable String topic;
 
   @Override

@@ -72,11 +72,11 @@ public final class PartitionsCommand {
       name = "list",
       description = {
         "List partitions with the state of their Raft groups.",
-        "Replicas: broker and role (L leader, f follower, c candidate, l learner, ? no answer)."
+        "Replicas: broker and role (L leader, f follower, c candidate, l learner, ? no response)."
       },
       footer = {"  almadia partitions list orders", "  almadia partitions list -o jsonl", ""})
   static final class ListPartitions extends ClientCommand {
-    @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
+    @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Only this topic (default: all)")
     private @Nullable String topic;
 
     @Override

@@ -40,14 +40,14 @@ import picocli.CommandLine.Option;
           + " are refused if they return later, and its new disk is admitted. A broker that runs keeps"
           + " its present disk. It loses its earlier ones. Its damaged replicas that are not chosen"
           + " are rebuilt, and entries that may exist nowhere else are set aside first.",
-      "A partition goes on from the replica with the newest log, even a repaired or damaged one."
+      "A partition resumes from the replica with the newest log, even a repaired or damaged one."
           + " Without one, it is restored from the"
           + " object store if it has tiering. Otherwise it starts empty at the highest offset that"
           + " is known, and any higher offsets repeat. Its topic stays. Partitions without a"
           + " survivor need feature level 3.",
       "Run it with --dry-run first. That prints what each partition loses, and the"
           + " text for --confirm. The text becomes invalid if the cluster changes in"
-          + " between. If a recovery breaks off, run both again."
+          + " between. If a recovery is interrupted, run both again."
     },
     footer = {
       "  almadia partitions unsafe-recover --lost 2,3 --dry-run",

@@ -52,7 +52,7 @@ public final class ProfileCommand {
       name = "create",
       description = {
         "Create a profile in ~/.config/almadia/profiles.",
-        "It names the credentials' files and does not copy them."
+        "It stores the paths of credential files. Credentials from a pipe, such as /dev/stdin, are copied to a private file beside the profile."
       },
       footer = {
         "  almadia profile create prod --server broker1:9400 --certs certs/admin",

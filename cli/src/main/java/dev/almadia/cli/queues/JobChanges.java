@@ -23,7 +23,7 @@ final class JobChanges {
     @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the queue group")
     private String group;
 
-    @Parameters(index = "1", paramLabel = "TOPIC", description = "One of its topics")
+    @Parameters(index = "1", paramLabel = "TOPIC", description = "One of the queue group's topics")
     private String topic;
 
     @Parameters(
@@ -42,7 +42,7 @@ final class JobChanges {
   @Command(
       name = "release",
       description = {
-        "End the lease or the wait of one open job, so that it is delivered now.",
+        "Deliver one unfinished job now, by ending its lease or its delay.",
         "A worker that holds it is not stopped, so the job may then run twice at once."
       },
       footer = {"  almadia queues release mail jobs 0@47", ""})
@@ -62,7 +62,7 @@ final class JobChanges {
 
   @Command(
       name = "reject",
-      description = "Make one open job dead, whoever holds it.",
+      description = "Reject one unfinished job for good, even if a worker holds it. It goes to the dead-letter topic, if the group has one.",
       footer = {"  almadia queues reject mail jobs 0@47 --reason 'no such customer'", ""})
   static final class Reject extends AdminCommand {
     @Mixin private Named job;

@@ -27,8 +27,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "jobs",
     description = {
-      "List a queue group's open jobs, with their holders and last errors.",
-      "A job is open from when the queue reaches it until it is finished. The rest of the backlog is not listed."
+      "List a queue group's unfinished jobs, with their workers and last errors.",
+      "Only jobs that the queue has reached are listed, not the rest of the backlog."
     },
     footer = {
       "  almadia queues jobs mail --failed",
@@ -54,7 +54,7 @@ final class JobsCommand extends AdminCommand {
       description = "Only jobs that are ready, leased, delayed, behind-key, in-transaction or dead")
   private @Nullable String state;
 
-  @Option(names = "--failed", description = "Only jobs of which a delivery has failed")
+  @Option(names = "--failed", description = "Only jobs with a failed attempt")
   private boolean onlyFailed;
 
   @Mixin private Paging paging;

@@ -16,7 +16,7 @@ final class Paging {
   @Option(
       names = "--page-token",
       paramLabel = "TOKEN",
-      description = "Go on where an earlier run has ended")
+      description = "Continue the list of an earlier run")
   String token = "";
 
   /** The size of the next page, after so many rows; 0 if they are enough. */

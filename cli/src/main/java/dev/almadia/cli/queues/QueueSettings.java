@@ -20,28 +20,28 @@ final class QueueSettings {
       names = "--lease",
       paramLabel = "TIME",
       converter = MillisConverter.class,
-      description = "How long a silent worker keeps a record; 1s to 1h (at first 30s)")
+      description = "How long a worker keeps a job without renewing its lease; 1s to 1h (default 30s)")
   private @Nullable Integer leaseMs;
 
   @Option(
       names = "--max-deliveries",
       paramLabel = "N",
       description =
-          "A record is dead after N deliveries; 0 for no limit (at first 5 with --dead-letter, else 0)")
+          "Give up a job after N attempts; 0 for no limit (default 5 with --dead-letter, else 0)")
   private @Nullable Integer maxDeliveries;
 
   @Option(
       names = "--backoff-min",
       paramLabel = "TIME",
       converter = MillisConverter.class,
-      description = "Wait after the first release; it doubles with each delivery (at first 1s)")
+      description = "Delay after the first nack; it doubles with each attempt (default 1s)")
   private @Nullable Integer backoffMinMs;
 
   @Option(
       names = "--backoff-max",
       paramLabel = "TIME",
       converter = MillisConverter.class,
-      description = "Longest wait after a release; up to 7d (at first 5m)")
+      description = "Maximum delay after a nack; up to 7d (default 5m)")
   private @Nullable Integer backoffMaxMs;
 
   @Option(
@@ -61,12 +61,12 @@ final class QueueSettings {
       names = "--max-open",
       paramLabel = "N",
       description =
-          "Most records of a partition that are leased or wait for a time or key (at first 10000)")
+          "Maximum jobs per partition that are leased, delayed or waiting for their key (default 10000)")
   private @Nullable Integer maxOpen;
 
   @Option(
       names = "--from",
-      paramLabel = "PLACE",
+      paramLabel = "POSITION",
       description =
           "Where the group starts in new topics: start (default), end, -100 (offsets), @-1h")
   @Nullable String from;

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
     name = "queues",
     description = {
       "Use topics as work queues.",
-      "Any number of workers lease single records, and accept, release or reject each."
+      "Any number of workers lease single records, and accept (ack), release (nack) or reject each."
     },
     footer = {
       "  almadia queues create mail --topic jobs --dead-letter jobs.dead",
@@ -78,7 +78,7 @@ public final class QueuesCommand {
         required = true,
         split = ",",
         paramLabel = "TOPIC",
-        description = "Its topics")
+        description = "The topics whose records are the jobs")
     private List<String> topics = new ArrayList<>();
 
     @Option(
@@ -136,7 +136,7 @@ public final class QueuesCommand {
 
   @Command(
       name = "describe",
-      description = "Show a queue group's settings and figures, and what holds it back.",
+      description = "Show a queue group's settings and statistics, and what holds it back.",
       footer = {"  almadia queues describe mail", "  almadia queues describe mail --all", ""})
   static final class Describe extends AdminCommand {
     @Parameters(paramLabel = "GROUP", description = "Name of the queue group")
@@ -156,7 +156,7 @@ public final class QueuesCommand {
 
   @Command(
       name = "alter",
-      description = "Change a queue group's settings or topics, even while it runs.",
+      description = "Change a queue group's settings or topics, even while it runs. Omitted settings keep their values.",
       footer = {
         "  almadia queues alter mail --max-open 50000 --lease 2m",
         "  almadia queues alter mail --add-topic urgent --from end",

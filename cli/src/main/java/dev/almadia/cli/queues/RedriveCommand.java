@@ -73,7 +73,7 @@ final class RedriveCommand extends ClientCommand {
 
   @Option(
       names = "--skip-gone",
-      description = "Pass over dead letters whose originals are gone and that are not republished")
+      description = "Skip dead letters whose originals are gone and that are not republished")
   private boolean skipsGone;
 
   @Option(
@@ -229,7 +229,7 @@ final class RedriveCommand extends ClientCommand {
                 + " is no dead letter of this group; see: almadia queues dead-letters");
       } else if (cursor.room(List.of(offset)) == 0) {
         say(
-            "too many scattered letters are done to remember offset "
+            "too many dead letters were redriven out of order to track offset "
                 + offset
                 + "; redrive or skip the oldest ones first");
       } else if (!onlyCounts) {

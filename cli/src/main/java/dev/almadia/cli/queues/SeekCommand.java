@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "seek",
     description = {
-      "Start a queue anew at a position, even while it runs.",
+      "Reset a queue to a position, even while it runs.",
       "Earlier records are skipped. All later ones are delivered, including accepted ones. Leases, delivery counts and totals are forgotten."
     },
     footer = {
@@ -43,13 +43,13 @@ final class SeekCommand extends AdminCommand {
   @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the queue group")
   private String group;
 
-  @Parameters(index = "1", paramLabel = "TOPIC", description = "One of its topics")
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "One of the queue group's topics")
   private String topic;
 
   @Option(
       names = "--to",
       required = true,
-      paramLabel = "PLACE",
+      paramLabel = "POSITION",
       description = "start, end, 47, -100 (offsets before the end), @-1h, @2026-09-01")
   private String to;
 

@@ -46,8 +46,8 @@ import picocli.CommandLine.Spec;
     name = "work",
     description = {
       "Run a command for each record of a queue, without a shell.",
-      "Exit code 0 accepts the record, 65 rejects it, and any other releases it for a later delivery. The end of its standard error becomes the job's error. The lease is renewed while the command runs, and a last delivery runs alone.",
-      "The command gets the value on standard input, and these variables after the prefix ALMADIA_JOB_: GROUP, TOPIC, PARTITION, OFFSET, TIMESTAMP, DELIVERY (from 1), HEADERS (JSON), KEY and RECORD_ID. The last two end in _BASE64 if they are not text. NO_VALUE is 1 for a record without a value, and LAST_DELIVERY if another failure makes it dead. MESSAGE_NAME is the Protobuf message of a decoded value. OMITTED names those that were left out for exceeding 64 KiB.",
+      "Exit code 0 accepts the record, 65 rejects it, and any other releases it for a retry. The end of its standard error becomes the job's error. The lease is renewed while the command runs, and a job's final attempt runs alone.",
+      "The command gets the value on standard input, and these variables after the prefix ALMADIA_JOB_: GROUP, TOPIC, PARTITION, OFFSET, TIMESTAMP, DELIVERY (from 1), HEADERS (JSON), KEY and RECORD_ID. The last two end in _BASE64 if they are not text. NO_VALUE is 1 for a record without a value, and LAST_DELIVERY is 1 on the final attempt. MESSAGE_NAME is the Protobuf message of a decoded value. OMITTED names those that were left out for exceeding 64 KiB.",
       "After Ctrl-C or SIGTERM no command starts, and the running ones get --grace. A terminal sends Ctrl-C to them too. If one is cut short, its record returns and the delivery does not count."
     },
     footer = {
@@ -78,7 +78,7 @@ final class WorkCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the queue group")
   private String group;
 
-  @Parameters(index = "1", paramLabel = "TOPIC", description = "One of its topics")
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "One of the queue group's topics")
   private String topic;
 
   @Parameters(
@@ -96,7 +96,7 @@ final class WorkCommand extends ClientCommand {
 
   @Option(
       names = "--until-empty",
-      description = "End when all records are finished, including released and scheduled ones")
+      description = "End when all records are finished, including scheduled ones and those that wait for a retry")
   private boolean untilEmpty;
 
   @Option(
@@ -110,7 +110,7 @@ final class WorkCommand extends ClientCommand {
       names = "--job-timeout",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "End a command after this time, and release its record (default: no limit)")
+      description = "End a command after this time, and count the attempt as failed (default: no limit)")
   private @Nullable Duration jobTimeout;
 
   @Option(

@@ -78,7 +78,7 @@ final class ImportCommand extends ClientCommand {
   @Option(
       names = "--exclude",
       paramLabel = "SUBJECT",
-      description = "Leave out this subject, or with a final * all that begin so; repeatable")
+      description = "Leave out this subject, or with a final * all with that prefix; repeatable")
   private List<String> excluded = new ArrayList<>();
 
   @Option(

@@ -87,7 +87,7 @@ final class RegisterCommand extends RegistryCommand {
       names = "--type",
       paramLabel = "TYPE",
       completionCandidates = Words.Types.class,
-      description = "${COMPLETION-CANDIDATES} (default: by the file's ending)")
+      description = "${COMPLETION-CANDIDATES} (default: by the file's extension)")
   private @Nullable String type;
 
   @Option(

@@ -65,7 +65,7 @@ public final class SchemasCommand {
         ""
       })
   static final class ListSubjects extends RegistryCommand {
-    @Option(names = "--prefix", paramLabel = "TEXT", description = "Only subjects that begin so")
+    @Option(names = "--prefix", paramLabel = "TEXT", description = "Only subjects with this prefix")
     private String prefix = "";
 
     @Option(

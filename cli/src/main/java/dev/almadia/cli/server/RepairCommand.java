@@ -30,13 +30,13 @@ import picocli.CommandLine.Option;
 @Command(
     name = "repair",
     description = {
-      "Salvage the data directory of a stopped broker whose journal, manifest, checkpoints or metadata are damaged.",
+      "Salvage the data directory of a stopped broker whose journal, manifest file, checkpoints or metadata are damaged.",
       "Without --yes it only shows what each partition would lose. It keeps the damaged files. It"
           + " exits with 7 if it may have lost data that no other broker has."
     },
     footer = {
-      "  almadia repair --data /var/lib/almadia  # show the plan",
-      "  almadia repair --data /var/lib/almadia --yes",
+      "  almadia repair --data /var/lib/almadia/data  # show the plan",
+      "  almadia repair --data /var/lib/almadia/data --yes",
       ""
     })
 @SuppressWarnings({"unused", "NullAway.Init"}) // Filled in by picocli.
@@ -146,7 +146,7 @@ public final class RepairCommand extends ConsoleCommand {
     List<String> notes = new ArrayList<>();
     if (plan.damage().contains("cannot read") || plan.damage().contains("I/O error")) {
       notes.add(
-          "a failed read may pass: if the disk works again, the broker starts without a repair");
+          "a read error may be temporary: if the disk works again, the broker starts without a repair");
     }
     plan.replicas().stream()
         .filter(one -> !one.stateLoss().isEmpty())
@@ -163,7 +163,7 @@ public final class RepairCommand extends ConsoleCommand {
     }
     if (plan.losesData() && goOn.stream().anyMatch(one -> !one.isMetadata())) {
       notes.add(
-          "a partition that goes on gives the offsets behind its kept end to new records: consumer groups are set back to its end, and programs that store offsets themselves must be too");
+          "a partition that resumes reuses the offsets after its last kept record: consumer groups are set back to its end, and programs that store offsets themselves must be too");
     }
     if (goOn.stream().anyMatch(one -> one.isCompacted() && one.lostEntries() > 0)) {
       notes.add(

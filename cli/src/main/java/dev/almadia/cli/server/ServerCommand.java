@@ -118,7 +118,7 @@ public final class ServerCommand extends ConsoleCommand {
       names = "--join",
       paramLabel = "HOST:PORT,...",
       description =
-          "Internal addresses of brokers in the cluster to join. With --initial-brokers, the founders ask them before they form a cluster")
+          "Internal addresses of brokers in the cluster to join. With --initial-brokers, they are asked before a new cluster is formed")
   private @Nullable String join;
 
   @Option(
@@ -142,7 +142,7 @@ public final class ServerCommand extends ConsoleCommand {
   @Option(names = "--log-format", paramLabel = "FORMAT", description = "text or json")
   private @Nullable String logFormat;
 
-  @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Any other setting")
+  @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Any other broker setting; repeatable")
   private Map<String, String> settings = new LinkedHashMap<>();
 
   private final DevBroker devBroker = new DevBroker();

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 public final class RestoredTopics {
   /** The help text of {@code --history}. */
   public static final String HISTORY_HELP =
-      "Which history to read, if data directories were put back or cloned (default 1)";
+      "Which diverged timeline to read, if brokers were cloned or restored from a disk snapshot (default 1)";
 
   private static final int PAUSE_SECONDS = 10;
   private static final int PARTITIONS_SHOWN_MAX = 20;
@@ -40,7 +40,7 @@ public final class RestoredTopics {
                 topic.getRecords(),
                 Units.bytes(topic.getBytes()),
                 topic.getNewestAppendMs() == 0
-                    ? (topic.getGapsCount() == 0 ? "none is in the store" : "none is left")
+                    ? (topic.getGapsCount() == 0 ? "none is in object storage" : "none is left")
                     : Units.instant(topic.getNewestAppendMs())));
     return table;
   }
@@ -72,12 +72,12 @@ public final class RestoredTopics {
       console.say(
           "almadia: the object store has "
               + histories.size()
-              + " histories of this source, and this is history "
+              + " diverged timelines of this source, and this is timeline "
               + chosen
               + "; choose with --history N");
       for (StoreHistory one : histories) {
         console.say(
-            "  history "
+            "  timeline "
                 + one.getNumber()
                 + (one.getLastWriteMs() == 0
                     ? ": nothing written yet"
@@ -140,8 +140,7 @@ public final class RestoredTopics {
     int exitCode = exitCode(topics, console);
     if (topics.stream().anyMatch(RestoredTopics::hasLostObject)) {
       console.say(
-          "almadia: reads of a lost object fail with DATA_CORRUPTION until it is put back;"
-              + " read on behind it with 'consume --offset' or 'groups seek'");
+          "almadia: reads of a lost object fail with DATA_CORRUPTION until it is restored; skip it with 'consume --offset' or 'groups seek'");
     }
     return exitCode;
   }

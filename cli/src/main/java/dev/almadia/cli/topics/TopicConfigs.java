@@ -107,7 +107,7 @@ public final class TopicConfigs {
           + "tiering.lag=TIME (default 10m)%n"
           + "local.retention.time=TIME|forever (1d)%n"
           + "local.retention.bytes=SIZE|unlimited%n"
-          + "refuse records that miss their schema:%n"
+          + "schema validation:%n"
           + "schema.value=off|id|content|plain%n"
           + "schema.key=off|id|content|plain%n"
           + "schema.value.subject=NAME|PREFIX*|default%n"

@@ -173,7 +173,7 @@ public final class TopicsCommand {
         names = "--restore-from",
         paramLabel = "SOURCE",
         description =
-            "Start with the uploaded records, partitions and settings of a topic, even a deleted one: NAME, NAME@TOPIC_ID or CLUSTER_ID/NAME; CLUSTER_ID/@GROUP for one partition's folder; NAME:N for a partition before its restore in place. Exit code 7 if records may be lacking")
+            "Start with the uploaded records, partitions and settings of a topic, even a deleted one: NAME, NAME@TOPIC_ID or CLUSTER_ID/NAME; CLUSTER_ID/@GROUP for one partition's folder; NAME:N for a partition before its restore in place. Exit code 7 if records may be missing")
     private @Nullable String source;
 
     @Option(names = "--history", paramLabel = "N", description = RestoredTopics.HISTORY_HELP)

@@ -55,7 +55,7 @@ public final class TransactionsCommand {
       },
       footer = {"  almadia transactions list", "  almadia transactions list orders -o jsonl", ""})
   static final class ListTransactions extends ClientCommand {
-    @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Default: all topics")
+    @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Only this topic (default: all)")
     private String topic = "";
 
     @Override
@@ -115,7 +115,7 @@ public final class TransactionsCommand {
     @Option(
         names = "--force",
         description =
-            "For a Kafka transaction whose coordinator has no majority: abort it in its partitions. This can tear a committed one")
+            "For a Kafka transaction whose coordinator has no majority: abort it in its partitions. If it was already committed, it may end up partially committed")
     private boolean force;
 
     @Override

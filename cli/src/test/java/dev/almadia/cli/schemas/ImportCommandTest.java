@@ -353,7 +353,7 @@ class ImportCommandTest {
     SourceHttp http =
         new SourceHttp(source.url(), SourceLogin.read(null), null, Duration.ofMillis(50));
     assertThatThrownBy(() -> http.get("/subjects"))
-        .hasMessageContaining("no whole answer within 50ms");
+        .hasMessageContaining("no complete response within 50ms");
     end.complete(true);
   }
 }

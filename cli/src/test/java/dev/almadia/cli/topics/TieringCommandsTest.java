@@ -190,7 +190,7 @@ class TieringCommandsTest {
 
     Cli.Run first = readStore("forked/forked -n 1").succeeds();
     assertThat(first.out()).isEqualTo("other0,");
-    assertThat(first.err()).contains("2 histories", "history 2: last written");
+    assertThat(first.err()).contains("2 diverged timelines", "timeline 2: last written");
     assertThat(readStore("forked/forked -n 1 --history 2").succeeds().out()).isEqualTo("0,");
     readStore("forked/forked --history 3").refuses(ExitCode.NOT_FOUND, "only 2 timelines");
 

@@ -91,7 +91,7 @@ final class ProducerErrors {
   }
 
   static AlmadiaException badAnswer(String what) {
-    return notSent(Status.Code.INTERNAL, "the answer to OpenProducer has " + what);
+    return notSent(Status.Code.INTERNAL, "the response to OpenProducer has " + what);
   }
 
   static AlmadiaException forgotten(String topic, int partition) {

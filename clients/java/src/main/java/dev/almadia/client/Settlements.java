@@ -98,7 +98,7 @@ final class Settlements {
     if (answer.getResultsCount() == count) {
       return answer.getResultsList();
     }
-    String message = "the answer has " + answer.getResultsCount() + " results in place of " + count;
+    String message = "the response has " + answer.getResultsCount() + " results in place of " + count;
     return Collections.nCopies(
         count, resultOf(Status.INTERNAL.withDescription(message).asException()));
   }

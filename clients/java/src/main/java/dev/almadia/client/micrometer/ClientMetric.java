@@ -113,7 +113,7 @@ public enum ClientMetric {
       Kind.TIMER,
       "almadia.consumer.commit",
       "seconds",
-      "Time from sending a commit to its answer",
+      "Time from sending a commit to its response",
       "group"),
   /** Streams that ended with an error. */
   CONSUMER_STREAM_FAILURES(

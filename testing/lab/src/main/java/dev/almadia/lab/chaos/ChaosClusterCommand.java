@@ -27,9 +27,9 @@ import picocli.CommandLine.Mixin;
     name = "cluster",
     description = {
       "Start brokers for your own tests, and print their addresses as one line of JSON. Needs no root. Topics are created at their first use.",
-      "Reads one command per line, and answers with one line of JSON when it is in effect. Removes everything when the input ends.",
-      "`isolate 2` and `split 1 2,3` cut links between brokers. `delay 2 200ms` delays all that a broker sends. `lose-answers 2` lets writes take effect and drops their answers. `heal` ends these faults.",
-      "`kill 2`, `start 2`, `pause 2` and `resume 2` act on a broker's process. `wait` answers when every partition has a leader."
+      "Reads one command per line, and responds with one line of JSON when it is in effect. Removes everything when the input ends.",
+      "`isolate 2` and `split 1 2,3` cut links between brokers. `delay 2 200ms` delays all that a broker sends. `lose-answers 2` lets writes take effect and drops their responses. `heal` ends these faults.",
+      "`kill 2`, `start 2`, `pause 2` and `resume 2` act on a broker's process. `wait` responds when every partition has a leader."
     },
     footer = {
       "  almadia chaos cluster  # then type: isolate 2",

@@ -60,6 +60,13 @@ class ReferencePagesTest {
     assertThat(names).doesNotHaveDuplicates().containsAll(ReferenceTables.all().keySet());
   }
 
+  @Test
+  void topicSettingsUseTheUnitsAndValuesOfTheCli() {
+    assertThat(ReferenceTables.all().get("topic settings"))
+        .doesNotContain("milliseconds", " -1", "QUORUM_", "no comment in the proto")
+        .doesNotContainPattern("[a-z]_[a-z]");
+  }
+
   private static String withTables(String text) {
     return TABLE.matcher(text).replaceAll(ReferencePagesTest::generated);
   }

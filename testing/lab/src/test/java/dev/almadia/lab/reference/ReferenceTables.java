@@ -38,9 +38,6 @@ final class ReferenceTables {
   /** The page of errors says this once, for all reasons. */
   private static final String NO_EFFECT = "; nothing was (done|changed|stored|created)(?=\\.$)";
 
-  /** The page of topic settings says once how the API writes times and missing limits. */
-  private static final String API_UNITS = ", in milliseconds(?=[:,])|, or -1 for no limit";
-
   private ReferenceTables() {}
 
   /** Each table under the name that its marker in the manual has. */
@@ -54,7 +51,6 @@ final class ReferenceTables {
     tables.put("findings", findings());
     tables.put("commands", CommandPages.commands());
     tables.put("common options", CommandPages.commonOptions());
-    tables.put("shared options", CommandPages.sharedOptions());
     return tables;
   }
 
@@ -79,8 +75,7 @@ final class ReferenceTables {
             (field, comment) -> {
               Matcher key = KEY.matcher(comment);
               if (key.find()) {
-                String meaning = comment.substring(0, key.start()).replaceAll(API_UNITS, "");
-                byKey.put(key.group(1), meaning.replace("Default -1.", "Default unlimited."));
+                byKey.put(key.group(1), inCliTerms(comment.substring(0, key.start())));
               }
             });
     StringBuilder out = new StringBuilder(header("Key", "Values", "Meaning"));
@@ -88,6 +83,24 @@ final class ReferenceTables {
       row(out, code(key), code(values(key)), byKey.getOrDefault(key, "no comment in the proto"));
     }
     return out.toString();
+  }
+
+  /** Replaces the API's units, values and field names in a comment with those of the CLI. */
+  private static String inCliTerms(String comment) {
+    return comment
+        .replace("in milliseconds of leader append time", "measured by the leader's append times")
+        .replaceAll(", in milliseconds|, or -1 for no limit", "")
+        .replace("or 0 (the default)", "or `off` (the default)")
+        .replace("Default -1", "Default `unlimited`")
+        .replace("Default off", "Default `off`")
+        .replace("Default ANY", "Default `any`")
+        .replace("QUORUM_SYNCED", "`synced`")
+        .replace("Empty for none", "Default `none`")
+        .replace("record_id", "record id")
+        .replace("retention_group_max_bytes", "retention.group.max.bytes")
+        .replace("retention_group", "retention.group")
+        .replaceAll("(\\d+) (s|MiB)\\b", "`$1$2`")
+        .replaceAll("(\\d+) (?=([mhd]))(?:minute|hour|day)s?\\b", "`$1$2`");
   }
 
   /** What the command's help says that may stand behind the equals sign. */
