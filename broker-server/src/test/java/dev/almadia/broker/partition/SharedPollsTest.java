@@ -40,6 +40,7 @@ class SharedPollsTest {
   private static int tests;
 
   private final String topic = "t" + ++tests;
+  private long accessRevision = cluster.broker(1).access().revision();
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
@@ -88,6 +89,15 @@ class SharedPollsTest {
 
     assertThat(pollAt(cluster.otherThanLeader(topic, 0), poll(1)).get(0).getBatchesCount())
         .isZero();
+  }
+
+  @Test
+  void aSenderWithOlderPermissionsGetsNoRecords() {
+    cluster.createTopic(topic, 1);
+    produce("a");
+    accessRevision--;
+
+    assertThat(pollAtLeader(poll(0)).get(0).getBatchesCount()).isZero();
   }
 
   @ParameterizedTest
@@ -165,9 +175,8 @@ class SharedPollsTest {
     return pollAt(cluster.leaderOf(topic, 0).brokerId(), polls);
   }
 
-  private static Map<Integer, OpaqueFetchResponse> pollAt(
-      int brokerId, PartitionPoll.Builder... polls) {
-    var request = PollPartitionsRequest.newBuilder();
+  private Map<Integer, OpaqueFetchResponse> pollAt(int brokerId, PartitionPoll.Builder... polls) {
+    var request = PollPartitionsRequest.newBuilder().setAccessRevision(accessRevision);
     List.of(polls).forEach(request::addPolls);
     return new Forwarder(1, Deadline.getSystemTicker(), cluster::channelTo)
         .unary(

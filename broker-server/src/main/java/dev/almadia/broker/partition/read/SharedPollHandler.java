@@ -53,7 +53,7 @@ public final class SharedPollHandler {
     Answers.sendWhenDone(
         out,
         awaitAny(polls, call)
-            .thenComposeAsync(ok -> readDue(polls, call), step -> onReadPool(call, step)),
+            .thenComposeAsync(ok -> readDue(request, call), step -> onReadPool(call, step)),
         reads -> reads.response.build(),
         sent -> sent.leases.forEach(Lease::release));
   }
@@ -92,8 +92,10 @@ public final class SharedPollHandler {
             > poll.getFetch().getPosition().getOffset();
   }
 
-  private CompletableFuture<Reads> readDue(List<PartitionPoll> polls, CallContext call) {
-    CompletableFuture<Reads> last = CompletableFuture.completedFuture(new Reads());
+  private CompletableFuture<Reads> readDue(PollPartitionsRequest request, CallContext call) {
+    List<PartitionPoll> polls = request.getPollsList();
+    CompletableFuture<Reads> last =
+        CompletableFuture.completedFuture(new Reads(request.getAccessRevision()));
     for (int next = 0; next < polls.size(); next++) {
       int index = next;
       last = last.thenCompose(reads -> reads.maybeAdd(index, polls.get(index), call));
@@ -105,7 +107,12 @@ public final class SharedPollHandler {
   private final class Reads {
     private final PollPartitionsResponse.Builder response = PollPartitionsResponse.newBuilder();
     private final List<Lease> leases = new ArrayList<>();
+    private final long accessRevision;
     private long bytes;
+
+    Reads(long accessRevision) {
+      this.accessRevision = accessRevision;
+    }
 
     CompletableFuture<Reads> maybeAdd(int index, PartitionPoll poll, CallContext call) {
       if (bytes >= RESPONSE_BYTES || call.context().isCancelled() || !isDueNow(poll)) {
@@ -116,7 +123,9 @@ public final class SharedPollHandler {
               PartitionReader.Fetched.NONE)
           .thenApply(
               fetched -> {
-                response.putReads(index, fetched.response());
+                boolean mayBeRevoked = broker.access().revision() > accessRevision;
+                response.putReads(
+                    index, (mayBeRevoked ? PartitionReader.Fetched.NONE : fetched).response());
                 leases.add(fetched.lease());
                 bytes += fetched.heapBytes();
                 return this;

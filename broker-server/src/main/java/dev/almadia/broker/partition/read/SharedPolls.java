@@ -114,7 +114,10 @@ public final class SharedPolls {
       polls.get(0).read().complete(NO_RECORDS);
       return;
     }
-    var request = PollPartitionsRequest.newBuilder().setPrincipal(principal);
+    var request =
+        PollPartitionsRequest.newBuilder()
+            .setPrincipal(principal)
+            .setAccessRevision(broker.access().revision());
     polls.forEach(poll -> request.addPolls(poll.request()));
     Async.whenDone(
         forwarder.unary(
