@@ -14,6 +14,7 @@
   testing/acceptance/run.py secure-upgrade [--release 0.2.0]  a released cluster is secured and upgraded under load, then its CA is replaced
   testing/acceptance/run.py feature-upgrade                 0.3.0 with all its features in use is upgraded, rolled back, and upgraded again
   testing/acceptance/run.py secure-start                    the README's secure demo and secure start, word for word
+  testing/acceptance/run.py manual [--only a,b] [--write]   the transcripts of the tutorial and the guides, with their output
   testing/acceptance/run.py kubernetes                      the Helm chart: install, upgrade and scale under load
   testing/acceptance/run.py runbook [--only a,b]            the recipes of operations.md, word for word
   testing/acceptance/run.py kubernetes-runbook [--only a,b]   the recipes of kubernetes.md, word for word
@@ -82,6 +83,7 @@ from idempotent import idempotent
 from kafka_suites import kafka
 from kube_runbook import kubernetes_runbook
 from locales import locales
+from manual import manual
 from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
 from packages import packages
 from payload_files import payload_files
@@ -370,7 +372,7 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
              "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales,
              "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka, "packages": packages, "schemas": schemas,
-             "serializers": serializers}
+             "serializers": serializers, "manual": manual}
 
 
 def main():
@@ -383,8 +385,8 @@ def main():
     parser.add_argument("--partitions", type=int, default=200)
     parser.add_argument("--rate", type=int, default=2_000)
     parser.add_argument("--warm", type=int, default=15, help="seconds of load before the first change")
-    parser.add_argument("--quick", action="store_true", help="alerts without faults; the parts of kafka that CI runs")
-    parser.add_argument("--only", help="parts of kafka, rows of teams or recipes of a runbook, separated by commas")
+    parser.add_argument("--quick", action="store_true", help="alerts without faults; the parts of kafka and manual that CI runs")
+    parser.add_argument("--only", help="parts of kafka, rows of teams, pages of manual or recipes of a runbook, separated by commas")
     parser.add_argument("--bounds", help="size of every memory bound in teams, such as 80MiB; default: the broker's")
     parser.add_argument("--heap", help="of the brokers in teams, such as 820m; default: the launcher's")
     parser.add_argument("--release", choices=RELEASES, help="that upgrade and secure-upgrade start from; default: each in turn")
@@ -396,6 +398,7 @@ def main():
     parser.add_argument("--minutes", type=float, default=10, help="of full speed in retention, of load in groups")
     parser.add_argument("--limit", default="1GiB", help="retention.bytes of the topic in retention")
     parser.add_argument("--screenshots", action="store_true", help="console also writes the pictures in docs/console")
+    parser.add_argument("--write", action="store_true", help="manual writes the output of its run into the pages")
     parser.add_argument("--keep", action="store_true", help="keep the data directories and logs")
     args = parser.parse_args()
     use_quick_compiler()

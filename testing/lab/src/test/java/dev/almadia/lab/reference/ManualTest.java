@@ -27,11 +27,12 @@ class ManualTest {
 
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.*)$");
+  private static final Pattern ANCHOR = Pattern.compile("<a id=\"(.*?)\">");
   private static final Pattern FENCED = Pattern.compile("(?ms)^```.*?^```$");
 
   /** A command in a block of code, with the lines that a backslash joins to it. */
   private static final Pattern COMMAND =
-      Pattern.compile("(?m)^ {4,}((?:.*[|&] )?(?:\\./)?almadia (?:.*\\\\\n)*.*)$");
+      Pattern.compile("(?m)^(?: {4,}|\\$ )((?:.*[|&] )?(?:\\./)?almadia (?:.*\\\\\n)*.*)$");
 
   /** A word of a command line, quoted or not, or what ends the command. */
   private static final Pattern WORD =
@@ -59,7 +60,7 @@ class ManualTest {
     for (Path page : pages()) {
       Matcher command = COMMAND.matcher(Files.readString(page));
       while (command.find()) {
-        String line = command.group(1).replace("\\\n", " ");
+        String line = command.group(1).replace("\\\n", " ").replace(" 2>", " >");
         for (List<String> words : commandsOf(line)) {
           commands++;
           try {
@@ -72,6 +73,32 @@ class ManualTest {
     }
     assertThat(wrong).isEmpty();
     assertThat(commands).isGreaterThan(100);
+  }
+
+  @Test
+  void theIndexListsEachPage() throws IOException {
+    Path docs = TOP.resolve("docs");
+    String index = Files.readString(docs.resolve("README.md"));
+
+    assertThat(pages())
+        .filteredOn(page -> page.startsWith(docs) && !page.endsWith("README.md"))
+        .allMatch(page -> index.contains("](" + docs.relativize(page) + ")"));
+  }
+
+  /** AlertRulesTest has the addresses that alerts print. */
+  @Test
+  void addressesInReleasedMessagesLeadSomewhere() throws IOException {
+    for (String address :
+        List.of(
+            "api.md",
+            "broker-settings.md",
+            "kubernetes.md",
+            "metrics.md",
+            "mirrors.md#the-way-back",
+            "object-store.md",
+            "tiering.md")) {
+      assertThat(leadsSomewhere(TOP.resolve("docs/README.md"), address)).as(address).isTrue();
+    }
   }
 
   private static boolean leadsSomewhere(Path page, String target) throws IOException {
@@ -98,6 +125,7 @@ class ManualTest {
               .replaceAll("[^\\p{L}\\p{N} _-]", "")
               .replace(' ', '-'));
     }
+    ANCHOR.matcher(Files.readString(page)).results().forEach(id -> anchors.add(id.group(1)));
     return anchors;
   }
 
