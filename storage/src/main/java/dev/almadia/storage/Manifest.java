@@ -117,7 +117,8 @@ final class Manifest {
         problem = file + " has a record that this version cannot read: " + e.getMessage();
       }
     }
-    throw FileContent.damage("local storage in " + store + " does not open: " + problem, isUnreadable);
+    throw FileContent.damage(
+        "local storage in " + store + " does not open: " + problem, isUnreadable);
   }
 
   private @Nullable String problem() throws IOException {

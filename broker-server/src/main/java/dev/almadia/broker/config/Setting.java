@@ -203,7 +203,9 @@ public enum Setting {
       "",
       "where topics with tiering upload: s3://BUCKET/PREFIX or file:DIRECTORY; by default objects/ in the data directory"),
   OBJECT_ENDPOINT(
-      "object-endpoint", "", "URL of an object store other than Amazon S3, such as https://s3.example.org"),
+      "object-endpoint",
+      "",
+      "URL of an object store other than Amazon S3, such as https://s3.example.org"),
   OBJECT_REGION("object-region", "", "region of the bucket; us-east-1 if only an endpoint is set"),
   OBJECT_CREDENTIALS(
       "object-credentials",

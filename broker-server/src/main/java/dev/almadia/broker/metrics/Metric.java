@@ -223,7 +223,10 @@ public enum Metric {
   STORE_READ_ENTRIES(
       Kind.COUNTER, "almadia.store.read.entries", "entries", "Log entries read from local storage"),
   STORE_READ_BYTES(
-      Kind.COUNTER, "almadia.store.read.bytes", "bytes", "Bytes of entries read from local storage"),
+      Kind.COUNTER,
+      "almadia.store.read.bytes",
+      "bytes",
+      "Bytes of entries read from local storage"),
   STORE_CORRUPT_READS(
       Kind.COUNTER,
       "almadia.store.corrupt.reads",

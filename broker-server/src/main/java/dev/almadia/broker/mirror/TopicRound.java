@@ -247,7 +247,8 @@ final class TopicRound {
     }
     if (settings == null) {
       return skip(
-          name, "the source does not show its configs; the mirror needs the permission DescribeConfigs");
+          name,
+          "the source does not show its configs; the mirror needs the permission DescribeConfigs");
     }
     if (before != null
         && mirror.getWhole()

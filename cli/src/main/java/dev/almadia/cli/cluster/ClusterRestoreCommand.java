@@ -35,7 +35,8 @@ final class ClusterRestoreCommand extends AdminCommand {
       names = "--from",
       required = true,
       paramLabel = "CLUSTER_ID",
-      description = "The cluster to restore; the error for an unknown one lists those in object storage")
+      description =
+          "The cluster to restore; the error for an unknown one lists those in object storage")
   private String clusterId = "";
 
   @Option(names = "--history", paramLabel = "N", description = RestoredTopics.HISTORY_HELP)

@@ -17,7 +17,8 @@ import picocli.CommandLine.Option;
 /** The {@code store} commands. */
 @Command(
     name = "store",
-    description = "Resolve problems with object storage: an emptied bucket, or a diverged timeline.",
+    description =
+        "Resolve problems with object storage: an emptied bucket, or a diverged timeline.",
     footer = {"  almadia store mark", "  almadia store discard-other-histories", ""},
     commandListHeading = "%nCommands:%n",
     subcommands = {StoreCommand.Mark.class, StoreCommand.Discard.class})

@@ -120,7 +120,8 @@ final class BucketScan {
   private static void rethrowUnlessLoss(RuntimeException failure) {
     if (failure instanceof StoreException e && e.reason() == StoreException.Reason.NEWER_VERSION) {
       throw new CliException(
-          ExitCode.FAILED, "object storage has " + e.getMessage() + "; use a newer version of almadia");
+          ExitCode.FAILED,
+          "object storage has " + e.getMessage() + "; use a newer version of almadia");
     }
     if (failure instanceof ObjectStoreException e
         && e.reason() == ObjectStoreException.Reason.UNAVAILABLE) {

@@ -31,13 +31,15 @@ final class StoreOptions {
   @Option(
       names = "--store-credentials",
       paramLabel = "SOURCE",
-      description = "With --from-store: where to get credentials, like the broker's object-credentials")
+      description =
+          "With --from-store: where to get credentials, like the broker's object-credentials")
   private String credentials = "";
 
   @Option(
       names = "--store-addressing",
       paramLabel = "STYLE",
-      description = "With --from-store: how URLs name the bucket, like the broker's object-addressing")
+      description =
+          "With --from-store: how URLs name the bucket, like the broker's object-addressing")
   private String addressing = "";
 
   @Option(

@@ -200,6 +200,8 @@ final class CopyAccessCommand extends MirrorCommand {
     }
     console.say("made " + all);
     unconfirmed.forEach(
-        id -> console.say("warning: broker " + id + " uses the old permissions until it has caught up"));
+        id ->
+            console.say(
+                "warning: broker " + id + " uses the old permissions until it has caught up"));
   }
 }

@@ -42,7 +42,8 @@ final class DescribeCommand extends MirrorCommand {
       names = "--wait-at-most",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "With --until-caught-up: give up after this time, with exit code 6 (default: only if waiting cannot help)")
+      description =
+          "With --until-caught-up: give up after this time, with exit code 6 (default: only if waiting cannot help)")
   private @Nullable Duration limit;
 
   @Override

@@ -76,7 +76,10 @@ public final class PartitionsCommand {
       },
       footer = {"  almadia partitions list orders", "  almadia partitions list -o jsonl", ""})
   static final class ListPartitions extends ClientCommand {
-    @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Only this topic (default: all)")
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "TOPIC",
+        description = "Only this topic (default: all)")
     private @Nullable String topic;
 
     @Override

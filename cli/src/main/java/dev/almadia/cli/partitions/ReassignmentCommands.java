@@ -54,7 +54,10 @@ final class ReassignmentCommands {
     @Mixin private DryRunOption planned;
     @Mixin private WaitOptions waiting;
 
-    @Parameters(arity = "0..*", paramLabel = "TOPIC/PARTITION", description = "A partition, such as orders/3")
+    @Parameters(
+        arity = "0..*",
+        paramLabel = "TOPIC/PARTITION",
+        description = "A partition, such as orders/3")
     private List<String> partitions = new ArrayList<>();
 
     @Option(
@@ -145,7 +148,10 @@ final class ReassignmentCommands {
   static final class TransferLeader extends ClientCommand {
     @Mixin private DryRunOption planned;
 
-    @Parameters(arity = "1..*", paramLabel = "TOPIC/PARTITION", description = "A partition, such as orders/3")
+    @Parameters(
+        arity = "1..*",
+        paramLabel = "TOPIC/PARTITION",
+        description = "A partition, such as orders/3")
     private List<String> partitions = new ArrayList<>();
 
     @Option(

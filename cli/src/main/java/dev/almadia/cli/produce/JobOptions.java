@@ -31,13 +31,15 @@ final class JobOptions {
       names = "--delay",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "Scheduled queue groups deliver each record this long after it was read from the input")
+      description =
+          "Scheduled queue groups deliver each record this long after it was read from the input")
   private @Nullable Duration delay;
 
   @Option(
       names = "--deliver-at",
       paramLabel = "MOMENT",
-      description = "Scheduled queue groups deliver the records at this time, such as 2027-01-31T09:00Z")
+      description =
+          "Scheduled queue groups deliver the records at this time, such as 2027-01-31T09:00Z")
   private @Nullable String moment;
 
   private @Nullable Instant time;

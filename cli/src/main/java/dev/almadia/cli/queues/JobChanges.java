@@ -62,7 +62,8 @@ final class JobChanges {
 
   @Command(
       name = "reject",
-      description = "Reject one unfinished job for good, even if a worker holds it. It goes to the dead-letter topic, if the group has one.",
+      description =
+          "Reject one unfinished job for good, even if a worker holds it. It goes to the dead-letter topic, if the group has one.",
       footer = {"  almadia queues reject mail jobs 0@47 --reason 'no such customer'", ""})
   static final class Reject extends AdminCommand {
     @Mixin private Named job;

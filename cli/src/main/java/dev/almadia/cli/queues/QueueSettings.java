@@ -20,7 +20,8 @@ final class QueueSettings {
       names = "--lease",
       paramLabel = "TIME",
       converter = MillisConverter.class,
-      description = "How long a worker keeps a job without renewing its lease; 1s to 1h (default 30s)")
+      description =
+          "How long a worker keeps a job without renewing its lease; 1s to 1h (default 30s)")
   private @Nullable Integer leaseMs;
 
   @Option(

@@ -156,7 +156,8 @@ public final class QueuesCommand {
 
   @Command(
       name = "alter",
-      description = "Change a queue group's settings or topics, even while it runs. Omitted settings keep their values.",
+      description =
+          "Change a queue group's settings or topics, even while it runs. Omitted settings keep their values.",
       footer = {
         "  almadia queues alter mail --max-open 50000 --lease 2m",
         "  almadia queues alter mail --add-topic urgent --from end",

@@ -96,7 +96,8 @@ final class WorkCommand extends ClientCommand {
 
   @Option(
       names = "--until-empty",
-      description = "End when all records are finished, including scheduled ones and those that wait for a retry")
+      description =
+          "End when all records are finished, including scheduled ones and those that wait for a retry")
   private boolean untilEmpty;
 
   @Option(
@@ -110,7 +111,8 @@ final class WorkCommand extends ClientCommand {
       names = "--job-timeout",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "End a command after this time, and count the attempt as failed (default: no limit)")
+      description =
+          "End a command after this time, and count the attempt as failed (default: no limit)")
   private @Nullable Duration jobTimeout;
 
   @Option(

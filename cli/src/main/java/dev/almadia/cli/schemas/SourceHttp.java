@@ -202,7 +202,8 @@ final class SourceHttp {
     try {
       return response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw new IOException("no complete response within " + Units.exactTime(timeout.toMillis()), e);
+      throw new IOException(
+          "no complete response within " + Units.exactTime(timeout.toMillis()), e);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
     } finally {

@@ -142,7 +142,10 @@ public final class ServerCommand extends ConsoleCommand {
   @Option(names = "--log-format", paramLabel = "FORMAT", description = "text or json")
   private @Nullable String logFormat;
 
-  @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Any other broker setting; repeatable")
+  @Option(
+      names = "--set",
+      paramLabel = "KEY=VALUE",
+      description = "Any other broker setting; repeatable")
   private Map<String, String> settings = new LinkedHashMap<>();
 
   private final DevBroker devBroker = new DevBroker();

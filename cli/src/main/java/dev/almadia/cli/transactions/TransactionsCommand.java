@@ -55,7 +55,10 @@ public final class TransactionsCommand {
       },
       footer = {"  almadia transactions list", "  almadia transactions list orders -o jsonl", ""})
   static final class ListTransactions extends ClientCommand {
-    @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Only this topic (default: all)")
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "TOPIC",
+        description = "Only this topic (default: all)")
     private String topic = "";
 
     @Override

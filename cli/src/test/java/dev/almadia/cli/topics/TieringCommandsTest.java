@@ -68,7 +68,8 @@ class TieringCommandsTest {
     var absent = run("topics create other --restore-from absent");
     absent.refuses(ExitCode.NOT_FOUND, "no records of topic");
     assertThat(absent.err()).doesNotContain("create it");
-    run("cluster restore --from absent").refuses(ExitCode.USAGE, "no metadata backup of that cluster");
+    run("cluster restore --from absent")
+        .refuses(ExitCode.USAGE, "no metadata backup of that cluster");
   }
 
   private static Cli.Run readStore(String source) {

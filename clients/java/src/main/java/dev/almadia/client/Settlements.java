@@ -98,7 +98,8 @@ final class Settlements {
     if (answer.getResultsCount() == count) {
       return answer.getResultsList();
     }
-    String message = "the response has " + answer.getResultsCount() + " results in place of " + count;
+    String message =
+        "the response has " + answer.getResultsCount() + " results in place of " + count;
     return Collections.nCopies(
         count, resultOf(Status.INTERNAL.withDescription(message).asException()));
   }

@@ -123,7 +123,9 @@ public final class SavedCluster {
             "No metadata backup in "
                 + keys.catalogs()
                 + " can be read"
-                + (histories.size() > 1 ? " for timeline " + number + " of " + histories.size() : "")
+                + (histories.size() > 1
+                    ? " for timeline " + number + " of " + histories.size()
+                    : "")
                 + ", so the names of the topics are unknown; "
                 + (folders.isEmpty()
                     ? "that cluster has no folders of partitions either"

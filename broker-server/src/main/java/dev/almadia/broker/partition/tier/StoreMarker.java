@@ -60,7 +60,8 @@ public final class StoreMarker {
     try {
       store.copy(from, to);
     } catch (ObjectStoreException e) {
-      throw ObjectStoreException.unavailable("the cluster-id object cannot be restored: " + e.getMessage());
+      throw ObjectStoreException.unavailable(
+          "the cluster-id object cannot be restored: " + e.getMessage());
     }
   }
 

@@ -33,7 +33,7 @@ record AccessRule(Descriptors.MethodDescriptor method, List<Clause> clauses) {
     NAME("%p on %f"),
     OPTIONAL_NAME("%p on %f if set"),
     NAME_OR_PATTERN("%p on %f unless it is a pattern"),
-    HANDLE("the permissions of the handle in %f"),
+    HANDLE("the rights of the handle in %f"),
     RECEIPTS("%p on the topics of %f"),
     BY_SERVICE("the service checks %f"),
     FREE("nothing on %f");
