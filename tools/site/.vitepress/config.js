@@ -4,9 +4,13 @@ const path = require('node:path');
 
 const TOP = path.resolve(__dirname, '../../..');
 const STYLE = `
-html:root { --vp-c-brand-1: #0f766e; --vp-c-brand-2: #115e59; }
+html:root { --vp-c-brand-1: #0f766e; --vp-c-brand-2: #115e59; --vp-code-font-size: 0.8125em; }
 html.dark { --vp-c-brand-1: #5eead4; --vp-c-brand-2: #2dd4bf; }
-.vp-doc pre:not(.shiki) { overflow-x: auto; padding: 20px 24px; border-radius: 8px; font-size: 14px; background: var(--vp-code-block-bg); }`;
+#app .VPDoc .content-container { max-width: 860px; }
+#app .VPDoc > .container > .content { padding-inline: 0; }
+/* The button would copy prompts and output too. */
+.vp-doc .language-console > button.copy { display: none; }
+.vp-doc pre:not(.shiki) { overflow-x: auto; padding: 20px 24px; border-radius: 8px; font-size: 13px; background: var(--vp-code-block-bg); }`;
 
 /** The sections and items of the manual's index. */
 function sidebar() {
