@@ -24,8 +24,8 @@ QUICK = "tutorial,topics,any-language"
 PORTS = [9400 + 10 * broker + port for broker in range(3) for port in range(3)] + [9092, 9093, 9094, 9500, 9501, 9592]
 COMMAND_SECONDS_MAX = 240
 ENDED = re.compile(rb"the command has ended with (\d+)\r\n")
-# These depend on timing: the CLI says what it waits for, and bash reports a killed job whenever it notices.
-NOTICE = re.compile(r"(?m)^(almadia: waiting.*\n(  .*\n)*|bash: line \d+: +\d+ (Killed|Terminated).*\n)")
+# These depend on timing: the CLI shows its waits and its progress, and bash reports a killed job whenever it notices.
+NOTICE = re.compile(r"(?m)^(almadia: waiting.*\n(  .*\n)*|.*\d% \[[= >]*\].*\n|bash: line \d+: +\d+ (Killed|Terminated).*\n)")
 
 
 class Shell:
