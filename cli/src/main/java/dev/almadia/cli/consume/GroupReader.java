@@ -279,7 +279,9 @@ final class GroupReader {
     private String line(List<TopicPartition> assigned) {
       String group = "group '" + consumer.group() + "'";
       if (assigned.isEmpty()) {
-        return "waiting for partitions: other members of " + group + " have them";
+        return "waiting for partitions: "
+            + group
+            + " is still assigning them, or other members have them all";
       }
       List<String> names = assigned.stream().map(NoticePrinter::nameOf).sorted().toList();
       return "waiting for new records of "
