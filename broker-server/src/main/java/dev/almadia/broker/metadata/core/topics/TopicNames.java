@@ -103,8 +103,9 @@ public final class TopicNames {
   public static BrokerError notFound(
       MetadataImage image, String name, Predicate<String> isVisible) {
     String shown = SafeText.of(name);
+    // If the name exists, the caller means a deleted topic and has made no typing error.
     String near =
-        name.length() > CHARS_MAX
+        name.length() > CHARS_MAX || image.topic(name) != null
             ? null
             : NearNames.nearest(name, image.topics().keySet(), isVisible);
     if (near == null) {

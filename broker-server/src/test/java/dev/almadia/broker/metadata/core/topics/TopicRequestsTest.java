@@ -280,6 +280,7 @@ class TopicRequestsTest {
     "odrers, orders",
     "order, orders",
     "orderss, orders",
+    "orders, ''",
     "payments, ''",
     "x, ''"
   })
