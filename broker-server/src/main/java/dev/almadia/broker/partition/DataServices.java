@@ -31,6 +31,7 @@ import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
 import dev.almadia.broker.partition.read.SharedPollHandler;
+import dev.almadia.broker.partition.read.SharedPolls;
 import dev.almadia.broker.partition.read.SubscribeHandler;
 import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.routing.BrokerContext;
@@ -81,7 +82,11 @@ public final class DataServices implements AutoCloseable {
   private final Queue<ProduceStreamSession> streams = new ConcurrentLinkedQueue<>();
   private final Loop ticker;
 
-  public DataServices(Leaders leaders, LocalPartitions partitions, DataLimits limits) {
+  public DataServices(
+      Leaders leaders,
+      LocalPartitions partitions,
+      DataLimits limits,
+      SharedPolls.Limits pollLimits) {
     this.broker = leaders.broker();
     this.limits = limits;
     TopicLookup topics = new TopicLookup(broker);
@@ -110,7 +115,8 @@ public final class DataServices implements AutoCloseable {
             new Conversions(broker.meters()),
             lookup,
             resolver,
-            new LeaderEndOffsets(broker, resolver));
+            new LeaderEndOffsets(broker, resolver),
+            pollLimits);
     fetches = new FetchHandler(reads);
     subscriptions = new SubscribeHandler(reads);
     offsetLookup = new PositionLookup(leaders, topics, lookup);

@@ -76,18 +76,10 @@ public final class BrokerServices implements AutoCloseable {
 
   /** Creates the services and starts their background loops. */
   public BrokerServices(BrokerConfig config, RunningBroker running) {
-    DataLimits usual = DataLimits.DEFAULT;
     long inflightBytes = config.memory().inflightBytes();
-    Leaders leaders = new Leaders(running, running.router(), running.forwarder(), usual.retryMs());
-    data =
-        new DataServices(
-            leaders,
-            running.partitions(),
-            new DataLimits(
-                inflightBytes,
-                Math.min(usual.streamBytesMax(), inflightBytes / 2),
-                usual.streamBatchesMax(),
-                usual.retryMs()));
+    DataLimits limits = dataLimits(inflightBytes);
+    Leaders leaders = new Leaders(running, running.router(), running.forwarder(), limits.retryMs());
+    data = new DataServices(leaders, running.partitions(), limits, running.sharedPollLimits());
     ControlParts parts = controlParts(config, running);
     SchemaLog schemaLog = new SchemaLog(leaders, parts, config.memory().schemaBytes());
     running.metadata().addListener(schemaLog);
@@ -310,5 +302,14 @@ public final class BrokerServices implements AutoCloseable {
     queues.close();
     schemas.close();
     mirrors.close();
+  }
+
+  private static DataLimits dataLimits(long inflightBytes) {
+    DataLimits usual = DataLimits.DEFAULT;
+    return new DataLimits(
+        inflightBytes,
+        Math.min(usual.streamBytesMax(), inflightBytes / 2),
+        usual.streamBatchesMax(),
+        usual.retryMs());
   }
 }

@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.StateTransfers;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
+import dev.almadia.broker.partition.read.SharedPolls;
 import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.transport.peer.PeerContext;
@@ -67,6 +68,11 @@ public interface Platform extends AutoCloseable {
   /** The sizes and times of segments; the simulator makes them small. */
   default SegmentLimits segmentLimits() {
     return SegmentLimits.DEFAULT;
+  }
+
+  /** When streams share their polls; the simulator lets small streams do so. */
+  default SharedPolls.Limits sharedPollLimits() {
+    return SharedPolls.Limits.DEFAULT;
   }
 
   /** Wakes the agent of this name, which may not have been started yet. */

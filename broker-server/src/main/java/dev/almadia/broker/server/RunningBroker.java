@@ -33,6 +33,7 @@ import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LocalSegments;
+import dev.almadia.broker.partition.read.SharedPolls;
 import dev.almadia.broker.partition.tier.Bucket;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.ImageWaits;
@@ -439,6 +440,10 @@ public final class RunningBroker implements ControlContext {
 
   ScheduledExecutorService segmentThread() {
     return platform.segmentThread();
+  }
+
+  SharedPolls.Limits sharedPollLimits() {
+    return platform.sharedPollLimits();
   }
 
   MirrorSource openSource(Mirror mirror) {

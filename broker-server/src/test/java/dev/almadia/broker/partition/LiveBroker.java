@@ -17,6 +17,7 @@ import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LocalSegments;
 import dev.almadia.broker.partition.produce.DataLimits;
+import dev.almadia.broker.partition.read.SharedPolls;
 import dev.almadia.broker.partition.retention.GroupHolds;
 import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.partition.segment.SegmentJobs;
@@ -179,7 +180,7 @@ final class LiveBroker implements BrokerContext {
                 () -> false),
             new LocalPartitions.Limits(10_000, 200_000));
     Leaders reach = new Leaders(this, router, forwarder, limits.retryMs());
-    services = new DataServices(reach, partitions, limits);
+    services = new DataServices(reach, partitions, limits, SharedPolls.Limits.DEFAULT);
     var work =
         new SegmentWork(
             reach, partitions, timers, new SegmentWork.Allowance(0, () -> 1, () -> 0, () -> 0));

@@ -99,8 +99,7 @@ final class RecordSender {
     this.memory = new StreamMemory(context.broker().memory(), context.call());
     this.turns = new ReadTurns(memory::bufferBytes, session::partitionCount, this::mayRead);
     this.shared =
-        new SharedPolls(
-            context.reads().leaders(), context.call().caller(), session::partitionCount);
+        new SharedPolls(context.reads(), context.call().caller(), session::partitionCount);
     this.hasQuota =
         QuotaGate.sendPermit(
             context.call().context(), () -> context.executor().execute(this::resume));

@@ -165,9 +165,8 @@ public final class PartitionPoller {
   private boolean sharesPoll(long offset, int waitMs) {
     return hadRecords
         && offset == highWatermark
-        && waitMs >= SharedPolls.WAIT_MS
         && spec.getFilter().getSerializedSize() == 0
-        && shared.isWorthwhile();
+        && shared.isWorthwhile(waitMs);
   }
 
   /** The last known high watermark. Before the first response, it is the local replica's. */

@@ -14,4 +14,5 @@ public record PartitionReads(
     Conversions conversions,
     OffsetLookup lookup,
     ResolveOffsetsHandler offsets,
-    LeaderEndOffsets leaderEnds) {}
+    LeaderEndOffsets leaderEnds,
+    SharedPolls.Limits sharedPollLimits) {}

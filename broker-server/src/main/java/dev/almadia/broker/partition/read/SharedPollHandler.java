@@ -26,17 +26,16 @@ import java.util.function.Predicate;
 
 /** Serves the calls of {@link SharedPolls} on the leader. Any thread; nothing blocks. */
 public final class SharedPollHandler {
-  /** No further partition is read once a response has this size. */
-  private static final int RESPONSE_BYTES = 1 << 20;
-
   private final BrokerContext broker;
   private final LocalPartitions partitions;
   private final FetchHandler fetches;
+  private final int responseBytes;
 
   public SharedPollHandler(PartitionReads reads, FetchHandler fetches) {
     this.broker = reads.leaders().broker();
     this.partitions = reads.partitions();
     this.fetches = fetches;
+    this.responseBytes = reads.sharedPollLimits().responseBytes();
   }
 
   public ServerServiceDefinition definition() {
@@ -115,7 +114,7 @@ public final class SharedPollHandler {
     }
 
     CompletableFuture<Reads> maybeAdd(int index, PartitionPoll poll, CallContext call) {
-      if (bytes >= RESPONSE_BYTES || call.context().isCancelled() || !isDueNow(poll)) {
+      if (bytes >= responseBytes || call.context().isCancelled() || !isDueNow(poll)) {
         return CompletableFuture.completedFuture(this);
       }
       return Async.orElse(

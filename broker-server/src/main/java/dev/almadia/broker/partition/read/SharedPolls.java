@@ -5,7 +5,6 @@ import com.google.common.collect.Lists;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.PartitionPoll;
@@ -28,16 +27,10 @@ import java.util.function.IntSupplier;
  * Fetch of its own, which knows the errors and costs nothing while it waits.
  */
 public final class SharedPolls {
-  /** The longest wait of a call. A partition that has no records for so long is idle. */
+  /** The longest wait of a call. */
   static final int WAIT_MS = 250;
 
-  /** A smaller stream has few polls at the same time, so gathering would only delay them. */
-  private static final int STREAM_PARTITIONS_MIN = 32;
-
   private static final int POLLS_MAX = 256;
-
-  /** Time for the stream to send what a call has returned, and to poll again. */
-  private static final int GATHER_MS = 1;
 
   /** One slow read holds back the other partitions of its call for at most so long. */
   private static final int DEADLINE_MS = 2_000;
@@ -47,11 +40,26 @@ public final class SharedPolls {
 
   private static final OpaqueFetchResponse NO_RECORDS = OpaqueFetchResponse.getDefaultInstance();
 
+  /**
+   * The thresholds of sharing.
+   *
+   * @param partitionsMin a smaller stream has few polls at once, so gathering would only delay them
+   * @param pollsMin fewer polls for one leader each get a Fetch of their own
+   * @param gatherMs time for the stream to send what a call has returned, and to poll again
+   * @param idleMs a partition that has no records for so long is idle
+   * @param responseBytes no further partition is read once a response has this size
+   */
+  public record Limits(
+      int partitionsMin, int pollsMin, int gatherMs, int idleMs, int responseBytes) {
+    public static final Limits DEFAULT = new Limits(32, 2, 1, WAIT_MS, 1 << 20);
+  }
+
   private record Poll(
       PartitionPoll request, Deadline idleAt, CompletableFuture<OpaqueFetchResponse> read) {}
 
   private final BrokerContext broker;
   private final Forwarder forwarder;
+  private final Limits limits;
   private final String principal;
   private final IntSupplier partitionCount;
 
@@ -59,22 +67,23 @@ public final class SharedPolls {
   private final Map<Integer, List<Poll>> gathered = new HashMap<>();
   private final Map<Integer, Deadline> pausedUntil = new HashMap<>();
 
-  public SharedPolls(Leaders leaders, Caller caller, IntSupplier partitionCount) {
-    this.broker = leaders.broker();
-    this.forwarder = leaders.forwarder();
+  public SharedPolls(PartitionReads reads, Caller caller, IntSupplier partitionCount) {
+    this.broker = reads.leaders().broker();
+    this.forwarder = reads.leaders().forwarder();
+    this.limits = reads.sharedPollLimits();
     this.principal = caller.principal();
     this.partitionCount = partitionCount;
   }
 
-  /** Whether the stream gains from sharing. Stream executor only. */
-  boolean isWorthwhile() {
-    return partitionCount.getAsInt() >= STREAM_PARTITIONS_MIN;
+  /** Whether a poll with this wait gains from sharing. Stream executor only. */
+  boolean isWorthwhile(int waitMs) {
+    return waitMs >= limits.idleMs() && partitionCount.getAsInt() >= limits.partitionsMin();
   }
 
   /** Never fails. After a response without batches, the caller fetches alone. */
   CompletableFuture<OpaqueFetchResponse> poll(
       int brokerId, PartitionPoll request, Context context) {
-    Poll poll = new Poll(request, broker.deadlineAfter(WAIT_MS), new CompletableFuture<>());
+    Poll poll = new Poll(request, broker.deadlineAfter(limits.idleMs()), new CompletableFuture<>());
     context.addListener(ended -> poll.read().complete(NO_RECORDS), Runnable::run);
     gather(brokerId, poll);
     return poll.read();
@@ -96,7 +105,7 @@ public final class SharedPolls {
       Async.schedule(
           broker,
           () -> Lists.partition(take(brokerId), POLLS_MAX).forEach(some -> send(brokerId, some)),
-          GATHER_MS);
+          limits.gatherMs());
     }
     return polls.add(poll);
   }
@@ -110,8 +119,8 @@ public final class SharedPolls {
   }
 
   private void send(int brokerId, List<Poll> polls) {
-    if (polls.size() == 1) {
-      polls.get(0).read().complete(NO_RECORDS);
+    if (polls.size() < limits.pollsMin()) {
+      polls.forEach(poll -> poll.read().complete(NO_RECORDS));
       return;
     }
     var request =

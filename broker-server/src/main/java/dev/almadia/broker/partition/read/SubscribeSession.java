@@ -88,7 +88,7 @@ final class SubscribeSession {
     this.memory = plan.memory();
     this.turns =
         new ReadTurns(memory::bufferBytes, partitions::size, () -> !ended && memory.mayRead());
-    this.shared = new SharedPolls(reads.leaders(), call.caller(), partitions::size);
+    this.shared = new SharedPolls(reads, call.caller(), partitions::size);
     this.out = out;
     this.hasQuota = QuotaGate.sendPermit(call.context(), this::ready);
     this.executor = new StreamExecutor(broker, call.caller(), this::fail);

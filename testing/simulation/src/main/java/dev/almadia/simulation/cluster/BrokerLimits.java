@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.cluster;
 
+import dev.almadia.broker.partition.read.SharedPolls;
 import dev.almadia.raft.shard.GroupLimits;
 import dev.almadia.raft.shard.RaftNodeConfig;
 import dev.almadia.raft.shard.ShardLimits;
 import dev.almadia.simulation.kernel.SimRandom;
+import java.util.List;
 
 /**
  * A broker's buffer limits. Tiny limits make rare production events common: full windows, cache
@@ -31,7 +33,8 @@ public record BrokerLimits(
     int mailboxMessagesMax,
     long checkpointBytes,
     int budgetBytes,
-    long uncommittedBytesMax) {
+    long uncommittedBytesMax,
+    SharedPolls.Limits sharedPolls) {
   private static final long KIB = 1024;
 
   /** Clients write a quarter of it to all partitions together. */
@@ -57,7 +60,8 @@ public record BrokerLimits(
         shard.mailboxMessagesMax(),
         group.checkpointBytes(),
         1 << 20,
-        group.uncommittedBytesMax());
+        group.uncommittedBytesMax(),
+        SharedPolls.Limits.DEFAULT);
   }
 
   public static BrokerLimits tiny(SimRandom random) {
@@ -71,7 +75,8 @@ public record BrokerLimits(
         random.chance(0.5) ? random.between(60, 200) : shardDefaults().mailboxMessagesMax(),
         random.between(100L, 8 * KIB),
         random.between(32, 256) << 10,
-        uncommittedBytesMax(random.split("uncommitted")));
+        uncommittedBytesMax(random.split("uncommitted")),
+        sharedPolls(random.split("shared polls")));
   }
 
   /**
@@ -92,7 +97,8 @@ public record BrokerLimits(
         mailboxMessagesMax,
         checkpointBytes,
         budgetBytes,
-        uncommittedBytesMax);
+        uncommittedBytesMax,
+        sharedPolls);
   }
 
   /** A small limit makes the leader refuse writes, and later writes overtake their retries. */
@@ -100,6 +106,16 @@ public record BrokerLimits(
     return random.chance(0.3)
         ? random.between(KIB, 8 * KIB)
         : GroupLimits.defaults().uncommittedBytesMax();
+  }
+
+  /** Simulated streams are small and slow, so their polls meet only if they wait longer. */
+  private static SharedPolls.Limits sharedPolls(SimRandom random) {
+    return new SharedPolls.Limits(
+        1,
+        random.pick(List.of(1, 1, 2)),
+        random.pick(List.of(1, 100, 100)),
+        random.pick(List.of(250, 3_000, 3_000)),
+        random.pick(List.of(1, 1 << 20)));
   }
 
   private static ShardLimits shardDefaults() {

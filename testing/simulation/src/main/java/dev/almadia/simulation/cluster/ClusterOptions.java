@@ -169,7 +169,9 @@ public record ClusterOptions(
         + limits.loadsMax()
         + " mailbox="
         + limits.mailboxMessagesMax()
-        + " budget="
+        + " gather="
+        + limits.sharedPolls().gatherMs()
+        + "ms budget="
         + limits.budgetBytes()
         + "B sync<="
         + syncMicrosMax

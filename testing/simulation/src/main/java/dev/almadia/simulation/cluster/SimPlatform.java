@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
+import dev.almadia.broker.partition.read.SharedPolls;
 import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.server.Platform;
 import dev.almadia.broker.transport.peer.PeerContext;
@@ -218,6 +219,11 @@ final class SimPlatform implements Platform {
   @Override
   public int statePieceBytes() {
     return ground.world().options().statePieceBytes();
+  }
+
+  @Override
+  public SharedPolls.Limits sharedPollLimits() {
+    return ground.world().options().limits().sharedPolls();
   }
 
   @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.read.SharedPolls.Limits;
 import dev.almadia.raft.shard.RaftGroups;
 import dev.almadia.simulation.disk.Flaw;
 import dev.almadia.simulation.kernel.SimProcess;
@@ -255,7 +256,8 @@ class EntryRepairsTest {
 
   private void start(int brokers, long cacheBytes, int featureLevel) {
     var limits =
-        new BrokerLimits(4, 1 << 16, 1 << 16, 0, cacheBytes, 4, 10_000, 100, 1 << 20, 1 << 20);
+        new BrokerLimits(
+            4, 1 << 16, 1 << 16, 0, cacheBytes, 4, 10_000, 100, 1 << 20, 1 << 20, Limits.DEFAULT);
     cluster =
         new SimCluster(
             new SimRandom(1), new ClusterOptions(brokers, 1, limits, 200, 20, false, 0, 0), null);

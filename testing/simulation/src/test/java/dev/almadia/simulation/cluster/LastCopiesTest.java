@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.partition.read.SharedPolls.Limits;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.RaftGroups;
@@ -46,7 +47,7 @@ class LastCopiesTest {
 
   /** A broker would repair a cached entry from its own memory. */
   private static final BrokerLimits WITHOUT_CACHE =
-      new BrokerLimits(4, 1 << 16, 1 << 16, 0, 0, 4, 10_000, 100, 1 << 20, 1 << 20);
+      new BrokerLimits(4, 1 << 16, 1 << 16, 0, 0, 4, 10_000, 100, 1 << 20, 1 << 20, Limits.DEFAULT);
 
   private final SimCluster cluster =
       new SimCluster(

@@ -37,6 +37,7 @@ class FindsTest {
         "slice-keeps-first-offset",
         "metadata-skipped-at-restart",
         "etag-ignored",
+        "shared-poll-of-another-partition",
         "budget-not-given-back"
       })
   void theSimulatorFindsIt(String name) {

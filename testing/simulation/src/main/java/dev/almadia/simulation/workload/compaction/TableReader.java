@@ -35,6 +35,7 @@ final class TableReader {
   private final SimRandom random;
   private final Table table;
   private final boolean isKafka;
+  private final TableFollower follower;
 
   /** The offset of each key's value. */
   private final Map<ByteString, Long> values = new HashMap<>();
@@ -53,6 +54,7 @@ final class TableReader {
     this.random = caller.random();
     this.table = table;
     this.isKafka = isKafka;
+    this.follower = new TableFollower(caller, table);
     this.pauseMillis = pauseMillis;
   }
 
@@ -216,6 +218,9 @@ final class TableReader {
       table.checkValues(startOffset, nextOffset, Map.copyOf(values));
     } else if (!isKafka) {
       caller.world().counts().add("missed tombstone", "told");
+    }
+    if (!isKafka && table.topic.isShared()) {
+      follower.follow(nextOffset);
     }
     isDone = isFinal;
     if (!isDone && (caller.world().isStopping() || mayHaveMissed || random.chance(0.3))) {
