@@ -105,7 +105,7 @@ public final class TopicNames {
     String shown = SafeText.of(name);
     // If the name exists, the caller means a deleted topic and has made no typing error.
     String near =
-        name.length() > CHARS_MAX || image.topic(name) != null
+        name.length() > CHARS_MAX || (image.topic(name) != null && isVisible.test(name))
             ? null
             : NearNames.nearest(name, image.topics().keySet(), isVisible);
     if (near == null) {
