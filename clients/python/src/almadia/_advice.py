@@ -34,7 +34,7 @@ ADVICE = {
     "OPERATION_NOT_FOUND": "see `almadia operations list`",
     "OPERATION_IN_PROGRESS": "wait for it (`almadia operations wait`) or cancel it",
     "CONFIRMATION_NEEDED": "run it with --dry-run again, read the plan, and confirm that",
-    "BROKER_DECOMMISSIONED": "stop it; to let it join again, give it an empty data directory (`almadia server --join`)",
+    "BROKER_DECOMMISSIONED": "stop it; to join again, start it on its newer directory if it has one, or else on an empty one",
     "PRODUCER_FENCED": "stop this instance; if both should write, give them different producer ids",
     "UNKNOWN_PRODUCER_EPOCH": "open the producer first, or send epoch 0 if it was never opened",
     "SEQUENCE_GAP": "send the missing records first; last_sequence in the metadata is the last one stored",

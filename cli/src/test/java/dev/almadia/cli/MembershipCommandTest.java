@@ -221,7 +221,7 @@ class MembershipCommandTest {
             "waits: topics/orders/partitions/0 and 1 more: no other broker can take it; add a"
                 + " broker with --join; reason=NOT_ENOUGH_BROKERS see: almadia explain"
                 + " NOT_ENOUGH_BROKERS",
-            "almadia: operations/7 (drain brokers/2) still runs, of 4, waits for:"
+            "almadia: operations/7 (drain brokers/2) still runs, 1/4 done, waits for:"
                 + " NOT_ENOUGH_BROKERS 2, LEARNER_BEHIND; follow it with: almadia operations wait"
                 + " operations/7; cancel it with: almadia operations cancel operations/7");
     assertThat(run("operations describe 7").succeeds().out())
@@ -264,6 +264,17 @@ class MembershipCommandTest {
     assertThat(run("operations list --running").out().lines()).hasSize(1);
     run("operations describe 8")
         .refuses(ExitCode.NOT_FOUND, "There is no operation 'operations/8'", "operations list");
+  }
+
+  @Test
+  void theDecommissionOfTheConnectedBrokerIsFollowedThroughAnother() throws Exception {
+    try (FakeCluster other = new FakeCluster()) {
+      membership.brokers.clear();
+      membership.brokers.put(3, FakeMembership.broker(3).setEndpoint(other.address()).build());
+      membership.isRemovedByAnOrder = true;
+      other.membership.operation = operation(OperationState.OPERATION_STATE_DONE, 4);
+      assertThat(run("brokers decommission 2 --yes --wait").succeeds().err()).endsWith("done\n");
+    }
   }
 
   @Test

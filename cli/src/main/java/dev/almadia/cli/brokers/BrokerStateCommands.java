@@ -100,7 +100,7 @@ final class BrokerStateCommands {
               .setBrokerId(brokerId)
               .setThrottleBytesPerSecond(waiting.throttleBytesPerSecond)
               .build();
-      try (AlmadiaClient client = global.connect()) {
+      try (AlmadiaClient client = global.connectToAll()) {
         Admin admin = client.admin();
         return new OperationRunner(console, global, planned, waiting)
             .run(

@@ -76,7 +76,7 @@ public final class Errors {
       line.append("; did you mean '").append(suggestion).append("'?");
     }
     String now = whatNow(e);
-    if (!now.isEmpty()) {
+    if (!why(e).contains(now)) {
       line.append(line.toString().endsWith("?") ? " If not, " : "; ").append(now);
     }
     if (e.outcome() == Outcome.UNKNOWN) {

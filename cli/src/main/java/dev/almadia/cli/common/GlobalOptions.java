@@ -5,9 +5,12 @@ import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ClientOptions;
 import dev.almadia.client.HostAndPort;
+import dev.almadia.v1.Broker;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -160,5 +163,17 @@ public final class GlobalOptions {
   /** A client of other brokers, with the same credentials and timeout. */
   public AlmadiaClient connect(List<HostAndPort> brokers) {
     return ConnectionSettings.connect(clientOptions().withServers(brokers));
+  }
+
+  /** A client that fails over to every broker of the cluster, so it outlives the given ones. */
+  public AlmadiaClient connectToAll() {
+    Set<HostAndPort> all = new LinkedHashSet<>(addresses());
+    try (AlmadiaClient client = connect()) {
+      client.admin().listBrokers().stream()
+          .map(Broker::getEndpoint)
+          .filter(address -> !address.isEmpty())
+          .forEach(address -> all.add(HostAndPort.parse(address)));
+    }
+    return connect(List.copyOf(all));
   }
 }

@@ -119,7 +119,8 @@ public final class Progress implements AutoCloseable {
         Locale.ROOT,
         "%s: %s %s, %.0f s, %s/s%s",
         work.task(),
-        Units.count(work.done().getAsLong()),
+        Units.count(work.done().getAsLong())
+            + (work.total() < 0 ? "" : " of " + Units.count(work.total())),
         work.unit(),
         seconds,
         rate(work.done().getAsLong() / seconds),

@@ -57,7 +57,7 @@ public final class OperationRunner {
     boolean isTable = global.format() == GlobalOptions.Format.table;
     OperationResponse plan = request.plan().get();
     if (isTable) {
-      show(request.title(), plan);
+      show(request, plan);
     }
     plan.getWarningsList().forEach(warning -> console.say("warning: " + warning));
     if (planned.dryRun) {
@@ -98,7 +98,7 @@ public final class OperationRunner {
     return OperationView.exitCode(ended);
   }
 
-  private void show(String title, OperationResponse plan) {
+  private void show(Request request, OperationResponse plan) {
     List<ReplicaMove> moves = plan.getPlanList();
     if (!moves.isEmpty()) {
       int shown = Math.min(moves.size(), ROWS_MAX);
@@ -117,9 +117,11 @@ public final class OperationRunner {
     }
     Operation operation = plan.getOperation();
     long bytes = moves.stream().mapToLong(ReplicaMove::getBytes).sum();
-    StringBuilder line = new StringBuilder("plan: ").append(title);
+    StringBuilder line = new StringBuilder("plan: ").append(request.title());
     if (!moves.isEmpty()) {
       line.append(", ").append(Units.count(moves.size(), "partition")).append(" to move");
+    } else if (request.needsMoves()) {
+      line.append(", nothing to move");
     }
     if (bytes > 0) {
       line.append(", about ").append(Units.bytes(bytes)).append(" to copy");

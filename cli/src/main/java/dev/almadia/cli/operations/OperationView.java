@@ -172,13 +172,7 @@ public final class OperationView {
         : "-";
   }
 
-  /** Progress after the count: total, bytes, time left, what is waited for. */
-  static String progress(Operation operation) {
-    String total = operation.getTotal() > 0 ? ", of " + Units.count(operation.getTotal()) : "";
-    return total + more(operation);
-  }
-
-  /** Progress after count and total. */
+  /** Progress after count and total: bytes, time left, what is waited for. */
   public static String more(Operation operation) {
     StringBuilder text = new StringBuilder();
     if (operation.getTotalBytes() > 0) {

@@ -44,10 +44,9 @@ public final class OperationWait {
             OperationView.unit(begun),
             () -> latest.getDone(),
             () ->
-                // The bar shows the total.
                 console.errIsTerminal()
                     ? OperationView.more(latest).replaceFirst("^,", "")
-                    : OperationView.progress(latest));
+                    : OperationView.more(latest));
     ExitHook hint = new ExitHook("almadia-follow-hint", () -> console.sayLast(leftRunning(begun)));
     try (Progress progress = new Progress(console, global.color, work)) {
       latest = admin.waitOperation(begun.getName(), atMost, now -> show(now, progress));
@@ -83,8 +82,8 @@ public final class OperationWait {
       console.say(
           "almadia: "
               + what
-              + " still runs"
-              + OperationView.progress(latest)
+              + (" still runs, " + OperationView.done(latest) + " done")
+              + OperationView.more(latest)
               + "; "
               + follow(latest));
     } else {

@@ -115,6 +115,16 @@ public final class OperationsCommand {
     @Override
     protected int run(Admin admin) {
       Operation found = admin.getOperation(name(operation));
+      if (!found.getKind().equals("decommission")) {
+        return await(admin, found);
+      }
+      // The connected broker may be the one that leaves.
+      try (AlmadiaClient client = global.connectToAll()) {
+        return await(client.admin(), found);
+      }
+    }
+
+    private int await(Admin admin, Operation found) {
       Operation ended = new OperationWait(console, global).await(admin, found, atMost);
       if (global.format() != GlobalOptions.Format.table) {
         output().one(ended, new Table());

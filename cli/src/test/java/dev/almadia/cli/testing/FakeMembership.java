@@ -71,6 +71,7 @@ public final class FakeMembership extends ClusterServiceGrpc.ClusterServiceImplB
   public final List<ReplicaMove> plan = Collections.synchronizedList(new ArrayList<>());
   public final Queue<Operation> story = new ConcurrentLinkedQueue<>();
   public final List<ClusterEvent> events = Collections.synchronizedList(new ArrayList<>());
+  public volatile boolean isRemovedByAnOrder;
   public volatile Operation operation =
       Operation.newBuilder()
           .setKind("drain")
@@ -326,6 +327,12 @@ public final class FakeMembership extends ClusterServiceGrpc.ClusterServiceImplB
 
   @Override
   public void getOperation(GetOperationRequest request, StreamObserver<Operation> out) {
+    if (isRemovedByAnOrder && !orders.isEmpty()) {
+      out.onError(
+          FakeCluster.error(
+              ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED, "It was removed", Map.of()));
+      return;
+    }
     if (!request.getName().equals("operations/7")) {
       out.onError(
           FakeCluster.error(
