@@ -231,7 +231,8 @@ final class Blockers {
         placed.resource(),
         "NO_LEADER",
         "it has no leader" + (gone.isEmpty() ? "" : "; unreachable brokers: " + gone),
-        "bring back enough brokers for a majority of its replicas"
+        (lost.isEmpty() ? "wait for its election; if that fails, " : "")
+            + "bring back enough brokers for a majority of its replicas"
             + (lost.isEmpty()
                 ? ""
                 : ", each on the disk that has its replica; if those are lost for good: "
