@@ -187,7 +187,10 @@ final class EpisodeRun {
   private boolean isServed() throws InterruptedException {
     boolean isServed = awaitRecovery(System.nanoTime()).isPresent();
     if (!isServed) {
-      broken.add("a whole cluster serves as usual (G11): not the steady load");
+      broken.add(
+          "a whole cluster serves as usual (G11): before this episode's first fault, writes kept taking over "
+              + Meter.USUAL_MILLIS
+              + " ms; if the machine is overloaded, choose fewer --workloads, or lower rate and clientRate in a plan file");
     }
     return isServed;
   }

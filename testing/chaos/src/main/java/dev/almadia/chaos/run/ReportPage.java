@@ -76,8 +76,8 @@ public final class ReportPage {
 
   private void episodes() {
     page.append("<h2>Episodes</h2>\n<table><tr><th>#</th><th>faults</th><th class=\"n\">cases</th>")
-        .append("<th class=\"n\">slowest recovery</th><th class=\"n\">operations</th>")
-        .append("<th>promises</th></tr>\n");
+        .append("<th class=\"n\">full service after</th><th class=\"n\">operations</th>")
+        .append("<th>guarantees</th></tr>\n");
     for (ChaosReport.Episode episode : report.episodes()) {
       double recovery =
           episode.cases().stream().mapToDouble(ChaosReport.Case::recovery).max().orElse(0);
@@ -114,12 +114,13 @@ public final class ReportPage {
   }
 
   private void recoveries() {
-    page.append("<h2>What happened</h2>\n<p>Recovery is the time from when a fault is healed, and")
+    page.append(
+            "<h2>What happened</h2>\n<p>Full service is the time from when a fault is healed, and")
         .append(
             " all brokers have started, until all records are acknowledged within half a second of")
         .append(" when they were due. Disturbed is the time in which they were not.</p>\n")
         .append("<table><tr><th class=\"n\">at</th><th>what</th><th class=\"n\">lasted</th>")
-        .append("<th class=\"n\">starting</th><th class=\"n\">recovery</th>")
+        .append("<th class=\"n\">ready</th><th class=\"n\">full service</th>")
         .append("<th class=\"n\">disturbed</th></tr>\n");
     for (ChaosReport.Episode episode : report.episodes()) {
       for (ChaosReport.Case one : episode.cases()) {

@@ -53,7 +53,11 @@ final class CleanupLog implements AutoCloseable {
    * what is deleted.
    */
   static Path home() {
-    return Path.of(System.getProperty("user.home"), ".almadia", "chaos");
+    Path account = Path.of(System.getProperty("user.home"));
+    // HOME comes second, because sudo may leave root with that of another user.
+    String variable = System.getenv("HOME");
+    Path home = Files.isDirectory(account) || variable == null ? account : Path.of(variable);
+    return home.resolve(".almadia").resolve("chaos");
   }
 
   /** Removes the resources of dead runs, then starts a new log. */
@@ -71,7 +75,8 @@ final class CleanupLog implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(cleanupLog.hook);
         return cleanupLog;
       } catch (IOException e) {
-        throw new SiteException("cannot keep a list in " + home, e);
+        throw new SiteException(
+            "needs a writable home directory, to list its processes in " + home, e);
       }
     }
   }
