@@ -63,6 +63,9 @@ import picocli.CommandLine.Parameters;
       ""
     })
 public final class ProduceCommand extends ClientCommand {
+  /** The rate of fewer records only measures the time to connect. */
+  private static final int RATE_RECORDS_MIN = 100;
+
   private static final Duration DELIVERY_DEFAULT = Duration.ofSeconds(60);
   private static final int FLUSH_EVERY_RECORDS = 256;
 
@@ -513,7 +516,9 @@ public final class ProduceCommand extends ClientCommand {
             leftOut == 0 ? "" : ", " + Units.count(leftOut) + " skipped as already stored",
             Units.bytes((double) bytes),
             seconds,
-            rate < 1 ? "" : ", " + Units.count((long) rate) + " records/s",
+            rate < 1 || tally.acknowledged() < RATE_RECORDS_MIN
+                ? ""
+                : ", " + Units.count((long) rate) + " records/s",
             failed));
     if (global.output != null) {
       JsonObject tree = new JsonObject();
