@@ -1,24 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.segment;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.partition.core.record.BatchRecords;
 import dev.almadia.broker.partition.core.record.CompressedSet;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.codec.kafka.KafkaBatch;
+import dev.almadia.v1.ProducerStamp;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the intact batches among bytes whose checksum is wrong or unknown.
  *
  * <p>A batch has a checksum of its records, and its head repeats its end and its highest time. Its
- * other fields, such as the term, have only the block's checksum. They are trusted if the damage
- * shows in another batch.
+ * other fields, such as the term, have only the block's checksum. They are trusted if they are well
+ * formed, and the damage shows in another batch.
  */
 final class DamagedBlocks {
   /** A batch, and the bytes that it takes with its head. */
@@ -102,7 +106,10 @@ final class DamagedBlocks {
   private static boolean isSound(SegmentReader.Batch batch) {
     StoredBatches.Stored stored = parse(batch);
     try {
-      return stored != null && hasItsChecksum(stored) && hasItsRecords(stored, batch);
+      return stored != null
+          && hasItsChecksum(stored)
+          && hasItsRecords(stored, batch)
+          && hasItsEnd(stored);
     } catch (RuntimeException e) {
       return false; // The frames of compressed and Kafka batches lie outside of their checksums.
     }
@@ -127,6 +134,20 @@ final class DamagedBlocks {
           }
         });
     return times.getCount() == stored.count() && times.getMax() == batch.highestTimeMs();
+  }
+
+  /** A bad sector can begin behind the records, in the producer or the transaction's id. */
+  private static boolean hasItsEnd(StoredBatches.Stored stored) {
+    ByteSlice producer = stored.producer();
+    ByteSlice id = stored.transaction().id();
+    boolean isText = IntStream.range(id.offset(), id.end()).allMatch(at -> id.array()[at] > 0);
+    byte[] stamp = Arrays.copyOfRange(producer.array(), producer.offset(), producer.end());
+    try {
+      // A zeroed number parses, but is never written.
+      return isText && Arrays.equals(ProducerStamp.parseFrom(stamp).toByteArray(), stamp);
+    } catch (InvalidProtocolBufferException e) {
+      return false;
+    }
   }
 
   /**

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Damaged copies of a segment with six batches of one record, in two blocks. */
 class SegmentSalvageTest {
   private static final int BATCHES = 6;
-  private static final int BLOCK_BYTES = 130;
+  private static final int BLOCK_BYTES = 190;
 
   /** The position after each batch. */
   private final List<Integer> ends = new ArrayList<>();
@@ -46,7 +46,16 @@ class SegmentSalvageTest {
               .setFirstOffset(offset)
               .setAppendTimeMs(7)
               .setTerm(3)
-              .setRecordCount(1);
+              .setRecordCount(1)
+              .setTransactionId(offset % 2 == 0 ? "" : "1a2b");
+      batch
+          .getProducerBuilder()
+          .setProducerId("shop")
+          .setEpoch(300)
+          .addRangesBuilder()
+          .setFirstSequence(offset + 1L)
+          .setLastSequence(offset + 1L)
+          .setRecordCount(1);
       batch
           .getRecordsBuilder()
           .addRecordsBuilder()
@@ -71,6 +80,12 @@ class SegmentSalvageTest {
   private byte[] flipped(int at, int bit) {
     byte[] copy = file.clone();
     copy[at] ^= (byte) (1 << bit);
+    return copy;
+  }
+
+  private byte[] zeroed(int from, int to) {
+    byte[] copy = file.clone();
+    Arrays.fill(copy, from, to, (byte) 0);
     return copy;
   }
 
@@ -125,8 +140,23 @@ class SegmentSalvageTest {
 
   @Test
   void aZeroedEndCostsOnlyTheBatchesInIt() {
-    Arrays.fill(file, ends.get(3) + 30, file.length, (byte) 0);
-    assertThat(salvage(file).unreadable()).containsExactly(LostRanges.of(4, BATCHES, 9));
+    for (int end : List.of(ends.get(BATCHES - 1), file.length)) {
+      for (int at = 0, batch = 0; at < ends.get(BATCHES - 1); at++) {
+        batch += at == ends.get(batch) ? 1 : 0;
+        assertThat(salvage(zeroed(at, end)).unreadable())
+            .as("bytes %d to %d", at, end)
+            .containsExactly(LostRanges.of(batch, BATCHES, 9));
+      }
+    }
+  }
+
+  @Test
+  void aBatchWithAZeroedEndIsTakenFromAnotherCopy() {
+    for (int at = ends.get(0); at < ends.get(1); at++) {
+      assertThat(salvage(zeroed(at, file.length), flipped(30, 0)).isOriginal())
+          .as("byte %d", at)
+          .isTrue();
+    }
   }
 
   @Test
