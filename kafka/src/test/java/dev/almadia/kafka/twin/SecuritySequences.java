@@ -156,7 +156,7 @@ final class SecuritySequences {
   }
 
   private void quotas() {
-    String subject = round.oneOf("CN=", "CN=x,O=") + round.name("shop");
+    String subject = "CN=" + round.name("shop");
     list("none", find(false));
     round.call("set", alter(quota(ann, set(IN, 1), set(OUT, 1e15)), quota(bob, set(OUT, 1_024))));
     round.call("subject", alter(quota(subject, set(IN, 5))));
@@ -174,6 +174,7 @@ final class SecuritySequences {
     for (String key : List.of("request_percentage", "controller_mutation_rate")) {
       round.call("left-out", alter(quota(other, set(key, 50))).setValidateOnly(true));
     }
+    round.call("whole-subject", alter(quota(subject + ",O=x", set(IN, 5))).setValidateOnly(true));
     var client = quota(other, set(IN, 1)).setEntity(List.of(entity("client-id", other)));
     round.call("left-out", alter(client).setValidateOnly(true));
   }
