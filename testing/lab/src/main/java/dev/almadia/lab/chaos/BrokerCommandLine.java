@@ -6,11 +6,24 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** Builds the command line that starts a broker process with this process's Java and class path. */
 final class BrokerCommandLine {
-  /** Several share a machine, so each has little. */
-  private static final List<String> MEMORY = List.of("-Xms128m", "-Xmx512m", "-XX:NewRatio=1");
+  /** Several share a machine, so each has little. The launcher explains the spaces. */
+  private static final List<String> MEMORY =
+      List.of(
+          "-Xms128m",
+          "-Xmx512m",
+          "-XX:NewRatio=1",
+          "-XX:SurvivorRatio=3",
+          "-XX:MaxTenuringThreshold=2",
+          "-XX:MetaspaceSize=128m");
+
+  /** What the launcher has chosen for this process, and would choose for a broker too. */
+  private static final Pattern INHERITED =
+      Pattern.compile(
+          "(-XX:SharedArchiveFile=|-Xlog:cds|-XX:\\+UseTransparentHugePages|-Dio\\.netty\\.).*");
 
   /** Up to here the C2 compiler and the parallel collector do not pay; see bin/almadia. */
   private static final int PROCESSORS_FEW = 2;
@@ -32,6 +45,9 @@ final class BrokerCommandLine {
             "--enable-native-access=ALL-UNNAMED",
             "-XX:+ExitOnOutOfMemoryError"));
     command.addAll(MEMORY);
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(INHERITED.asMatchPredicate())
+        .forEach(command::add);
     command.add(processors > PROCESSORS_FEW ? "-XX:+UseParallelGC" : "-XX:+UseSerialGC");
     if (processors > 0) {
       command.add("-XX:ActiveProcessorCount=" + processors);
@@ -58,15 +74,7 @@ final class BrokerCommandLine {
             "-XX:TieredStopAtLevel=1",
             "-XX:ReservedCodeCacheSize=240m",
             "-XX:-UsePerfData",
-            "-XX:MetaspaceSize=96m",
             "-Djava.io.tmpdir=" + scratch));
-    // The launcher has chosen the class-data archive and Netty's options.
-    command.addAll(
-        1,
-        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-            .filter(
-                option -> option.matches("(-XX:SharedArchiveFile=|-Xlog:cds|-Dio\\.netty\\.).*"))
-            .toList());
     return command;
   }
 }
