@@ -346,6 +346,19 @@ public final class AccessControl {
         : Decision.ok();
   }
 
+  /**
+   * Verifies that a broker with this revision of the rights has missed no revocation. The refusal
+   * is retryable, because that broker catches up.
+   */
+  public Decision<Ok> verifySender(long revision) {
+    if (!isReplayed()) {
+      return Decision.refuse(AccessRefusals.starting(brokerId));
+    }
+    return revision < rights().lastRevocation()
+        ? Decision.refuse(AccessRefusals.missedRevocation(brokerId))
+        : Decision.ok();
+  }
+
   /** Audits a refusal, and returns it only if security is enforced. */
   public Decision<Ok> enforce(Decision<Ok> verdict, Caller caller, Origin origin) {
     if (!verdict.isRefused() || isOff()) {

@@ -49,9 +49,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A client without valid credentials is refused at its headers, before a body is read. Calls are
  * wrapped in every mode, because the mode may change while they are open.
  *
- * <p>The internal port serves brokers only; that is the whole rule of almadia.internal.v1. A
- * forwarded public call names its caller. It is checked again, unless the forwarding broker knows
- * newer rights. So a grant or a change of mode fails no call while it spreads.
+ * <p>The internal port serves brokers only. A forwarded public call names its caller. It is checked
+ * again, unless the forwarding broker knows newer rights. So a grant or a change of mode fails no
+ * call while it spreads. An internal RPC that carries a client's request is refused if its sender
+ * has missed a revocation.
  *
  * <p>Only gRPC's health service is not wrapped: probes have no credentials.
  */
@@ -223,8 +224,9 @@ public final class AccessGate {
       Metadata headers,
       ServerCallHandler<Q, R> next) {
     checkBroker(call);
+    boolean isCheckedBySender = ForwardedCallers.isCheckedBySender(call.getMethodDescriptor());
     ForwardedCallers.Mark mark =
-        rule != null && isEncrypted(call) && !verifyBroker(call).isRefused()
+        (rule != null || isCheckedBySender) && isEncrypted(call) && !verifyBroker(call).isRefused()
             ? ForwardedCallers.decode(headers)
             : null;
     Caller caller = mark == null ? Caller.ANONYMOUS : mark.caller();
@@ -239,6 +241,10 @@ public final class AccessGate {
       public void onMessage(Q message) {
         if (access.isEnforced()) {
           checkBroker(call);
+          // A broker before 0.5.0 sends no mark with an internal RPC.
+          if (isCheckedBySender && mark != null) {
+            access.verifySender(mark.revision()).require();
+          }
         }
         if (revocable != null) {
           revocable.admit(caller, () -> check((Message) message)).require();

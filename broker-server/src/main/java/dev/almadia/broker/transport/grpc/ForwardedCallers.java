@@ -3,9 +3,19 @@ package dev.almadia.broker.transport.grpc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.Caller;
+import dev.almadia.internal.v1.CoordinatorServiceGrpc;
+import dev.almadia.internal.v1.DecisionServiceGrpc;
 import dev.almadia.internal.v1.ForwardedCaller;
+import dev.almadia.internal.v1.KafkaDataServiceGrpc;
+import dev.almadia.internal.v1.OpeningServiceGrpc;
+import dev.almadia.internal.v1.QueueLaneServiceGrpc;
+import dev.almadia.internal.v1.SchemaLogServiceGrpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import java.util.Base64;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Writes and reads the header that names the caller of a forwarded call. */
@@ -17,6 +27,23 @@ public final class ForwardedCallers {
   /** The header's value for the own call of a broker that has no metadata. */
   public static final String SYSTEM = encode(Caller.SYSTEM, 0, false);
 
+  private static final Set<String> CHECKED_BY_SENDER =
+      Stream.of(
+              CoordinatorServiceGrpc.getChangeGroupMethod(),
+              CoordinatorServiceGrpc.getWatchMemberMethod(),
+              CoordinatorServiceGrpc.getKafkaGroupMethod(),
+              CoordinatorServiceGrpc.getReadGroupsMethod(),
+              DecisionServiceGrpc.getDecideMethod(),
+              KafkaDataServiceGrpc.getAppendKafkaMethod(),
+              KafkaDataServiceGrpc.getFetchKafkaMethod(),
+              KafkaDataServiceGrpc.getResolveKafkaMethod(),
+              OpeningServiceGrpc.getOpenInPartitionsMethod(),
+              OpeningServiceGrpc.getReadProducersMethod(),
+              QueueLaneServiceGrpc.getCallLaneMethod(),
+              SchemaLogServiceGrpc.getAppendSchemaLogMethod())
+          .map(MethodDescriptor::getFullMethodName)
+          .collect(Collectors.toUnmodifiableSet());
+
   /**
    * The header's content.
    *
@@ -27,6 +54,14 @@ public final class ForwardedCallers {
   public record Mark(Caller caller, long revision, boolean isListedAdmin) {}
 
   private ForwardedCallers() {}
+
+  /**
+   * Whether this internal RPC carries a client's request, which only its sender can check. Its
+   * header names no caller, only the revision of the sender's rights.
+   */
+  public static boolean isCheckedBySender(MethodDescriptor<?, ?> method) {
+    return CHECKED_BY_SENDER.contains(method.getFullMethodName());
+  }
 
   public static String encode(Caller caller, long revision, boolean isListedAdmin) {
     return Base64.getEncoder()

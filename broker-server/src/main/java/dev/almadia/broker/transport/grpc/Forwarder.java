@@ -222,13 +222,20 @@ public final class Forwarder {
       if (to.topicId() != 0) {
         headers.put(TOPIC_ID, Long.toString(to.topicId()));
       }
-      Caller caller = to.caller();
-      if (access != null && caller != null && isPublic(method) && access.isForwarded(caller)) {
+      Caller caller = namedCaller();
+      if (access != null && caller != null && access.isForwarded(caller)) {
         headers.put(
             ForwardedCallers.HEADER,
             ForwardedCallers.encode(caller, access.revision(), access.isListedAdmin(caller)));
       }
       return headers;
+    }
+
+    private @Nullable Caller namedCaller() {
+      if (isPublic(method)) {
+        return to.caller();
+      }
+      return ForwardedCallers.isCheckedBySender(method) ? Caller.ANONYMOUS : null;
     }
 
     private void ended(Status status, Metadata trailers, boolean wasSent) {

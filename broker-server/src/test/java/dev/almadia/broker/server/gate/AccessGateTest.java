@@ -17,6 +17,7 @@ import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.ForwardedCallers;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
+import dev.almadia.internal.v1.CoordinatorServiceGrpc;
 import dev.almadia.v1.Permission;
 import dev.almadia.v1.ProduceStreamResponse;
 import dev.almadia.v1.RefusedCalls;
@@ -178,6 +179,45 @@ class AccessGateTest {
     assertThat(forwarded(BROKER, ForwardedCallers.encode(Caller.ANONYMOUS, known + 1, false)).end)
         .isEmpty();
     assertThat(forwarded(BROKER, "not Base64!").end).isEqualTo("UNAUTHENTICATED");
+  }
+
+  @Test
+  void aSenderThatMissedARevocationCannotActForClients() {
+    access.change(ENFORCE);
+    long before = access.control.revision();
+    access.change(REVOKE);
+
+    Wire<?, ?> stale = internal(CoordinatorServiceGrpc.getChangeGroupMethod(), before);
+
+    assertThat(stale.end).isEqualTo("NO_LEADER");
+    assertThat(stale.handled).doesNotContain("message");
+    assertThat(
+            internal(CoordinatorServiceGrpc.getChangeGroupMethod(), access.control.revision())
+                .handled)
+        .contains("message");
+    assertThat(internal(BrokerServiceGrpc.getRegisterBrokerMethod(), before).handled)
+        .contains("message");
+  }
+
+  @Test
+  void aSenderThatMissedOnlyAGrantStillActsForClients() {
+    access.change(ENFORCE);
+    long before = access.control.revision();
+    access.change("put_bindings {principal: 'cn:bob' role: ACCESS_ROLE_VIEWER}");
+
+    assertThat(internal(CoordinatorServiceGrpc.getChangeGroupMethod(), before).handled)
+        .contains("message");
+  }
+
+  @Test
+  void aSenderOfAnEarlierVersionStillActsForClients() {
+    access.change(ENFORCE + " " + REVOKE);
+
+    assertThat(
+            new Wire<>(CoordinatorServiceGrpc.getChangeGroupMethod(), BROKER, gate::forBrokers)
+                .send("")
+                .handled)
+        .contains("message");
   }
 
   @Test
@@ -371,6 +411,12 @@ class AccessGateTest {
   private Wire<?, ?> forwarded(Caller certificate, String mark) {
     headers.put(ForwardedCallers.HEADER, mark);
     return new Wire<>(DataMethods.FETCH, certificate, gate::forBrokers).send("topic: 't'");
+  }
+
+  private Wire<?, ?> internal(MethodDescriptor<?, ?> method, long revision) {
+    headers.put(
+        ForwardedCallers.HEADER, ForwardedCallers.encode(Caller.ANONYMOUS, revision, false));
+    return new Wire<>(method, BROKER, gate::forBrokers).send("");
   }
 
   /** A call through the gate. It records what reaches the handler and the client. */

@@ -39,6 +39,7 @@ public final class AccessImage {
   public static final AccessImage EMPTY = new AccessImage();
 
   private final long revision;
+  private final long lastRevocation;
   private final SecurityMode mode;
 
   /** By principal; each list is ordered by role. */
@@ -57,6 +58,7 @@ public final class AccessImage {
 
   private AccessImage() {
     revision = 0;
+    lastRevocation = 0;
     mode = SecurityMode.SECURITY_MODE_OFF;
     bindings = BucketMap.empty();
     keys = BucketMap.empty();
@@ -69,6 +71,7 @@ public final class AccessImage {
 
   private AccessImage(AccessImage before, long index, ChangeAccess change) {
     revision = index;
+    lastRevocation = Revocations.isOne(change, before) ? index : before.lastRevocation;
     mode =
         change.getMode() == SecurityMode.SECURITY_MODE_UNSPECIFIED ? before.mode : change.getMode();
     bindings = changeBindings(before.bindings, change);
@@ -181,6 +184,14 @@ public final class AccessImage {
   /** The metadata index of the last change of access; 0 if there was none. */
   public long revision() {
     return revision;
+  }
+
+  /**
+   * The last revision that may have taken access from somebody; 0 if none has. An image from {@link
+   * #asChange} lacks its history, so it may name a later one.
+   */
+  public long lastRevocation() {
+    return lastRevocation;
   }
 
   /** The cluster's mode; never unspecified. */

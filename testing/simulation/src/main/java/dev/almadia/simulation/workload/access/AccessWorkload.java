@@ -72,7 +72,7 @@ public final class AccessWorkload implements Workload {
     this.clients = clients;
     admin = newCaller();
     random = admin.random();
-    probes = new TenantProbes(newCaller(), clients.counts());
+    probes = new TenantProbes(cluster, newCaller(), clients.counts());
     Metadata certificate = new Metadata();
     certificate.put(SimCertificates.HEADER, SimCertificates.ADMIN);
     admin.world().logIn(certificate);

@@ -2,6 +2,9 @@
 package dev.almadia.simulation.workload.access;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.raft.shard.GroupView;
+import dev.almadia.simulation.cluster.SimBroker;
+import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.workload.CallError;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.OperationCounts;
@@ -14,6 +17,7 @@ import dev.almadia.v1.FetchResponse;
 import dev.almadia.v1.GetBalancingRequest;
 import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.Latest;
+import dev.almadia.v1.ListProducersRequest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
@@ -25,7 +29,10 @@ import dev.almadia.v1.SubscribeRequest;
 import dev.almadia.v1.SubscribedRecords;
 import dev.almadia.v1.TopicServiceGrpc;
 import io.grpc.MethodDescriptor;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -54,13 +61,15 @@ final class TenantProbes {
   private static final long DEADLINE_MILLIS = 2_000;
   private static final long STREAM_MILLIS = 6_000;
 
+  private final SimCluster cluster;
   private final Caller caller;
   private final OperationCounts counts;
 
   /**
    * Creates the probes. The caller must have a world of its own, because its credentials change.
    */
-  TenantProbes(Caller caller, OperationCounts counts) {
+  TenantProbes(SimCluster cluster, Caller caller, OperationCounts counts) {
+    this.cluster = cluster;
     this.caller = caller;
     this.counts = counts;
   }
@@ -91,6 +100,12 @@ final class TenantProbes {
       return;
     }
     Probe probe = new Probe(tenant, broker, needed == tenant.role());
+    if (probe.isCovered()
+        && needed == AccessRole.ACCESS_ROLE_VIEWER
+        && !tenant.revokedAt().isEmpty()
+        && !tenant.revokedAt().contains(broker)) {
+      askAllLeaders(tenant, broker);
+    }
     switch (needed) {
       case ACCESS_ROLE_WRITER -> call(probe, ProducerServiceGrpc.getProduceMethod(), write(""));
       case ACCESS_ROLE_READER ->
@@ -110,6 +125,48 @@ final class TenantProbes {
               ClusterServiceGrpc.getGetBalancingMethod(),
               GetBalancingRequest.getDefaultInstance());
     }
+  }
+
+  /** Makes a call that the broker forwards as internal RPCs, which every leader must answer. */
+  private void askAllLeaders(Tenant tenant, int broker) {
+    Set<Integer> revokedAt = tenant.revokedAt();
+    List<Leadership> confirmed =
+        leaderships().stream().filter(one -> revokedAt.contains(one.broker())).toList();
+    var method = ProducerServiceGrpc.getListProducersMethod();
+    String where = caller.where(method.getFullMethodName(), broker) + " as " + tenant;
+    caller.call(
+        method,
+        ListProducersRequest.newBuilder().setTopic(TOPIC).build(),
+        new Caller.Ask(method.getFullMethodName(), broker, DEADLINE_MILLIS, false),
+        answer ->
+            leaderships().stream()
+                .filter(confirmed::contains)
+                .findFirst()
+                .ifPresent(
+                    leader ->
+                        broken(
+                            "a revoked right allows nothing",
+                            where + ", served by broker " + leader.broker())),
+        problem -> {});
+  }
+
+  private record Leadership(long groupId, long term, int broker) {}
+
+  /** The leaders of the topic's partitions, except those of which a replica knows a later term. */
+  private List<Leadership> leaderships() {
+    List<Leadership> claimed = new ArrayList<>();
+    Map<Long, Long> terms = new HashMap<>();
+    for (SimBroker broker : cluster.brokers()) {
+      for (GroupView view : broker.views()) {
+        var partition = cluster.image().partitionOf(view.groupId());
+        terms.merge(view.groupId(), view.term(), Math::max);
+        if (view.leads() && partition != null && partition.topic().name().equals(TOPIC)) {
+          claimed.add(new Leadership(view.groupId(), view.term(), broker.id()));
+        }
+      }
+    }
+    claimed.removeIf(one -> one.term() < terms.getOrDefault(one.groupId(), 0L));
+    return claimed;
   }
 
   /** A call, and whether the tenant's binding covers it. */
