@@ -38,4 +38,18 @@ public record WorkloadContext(
     kafkaAddresses = List.copyOf(kafkaAddresses);
     disks = List.copyOf(disks);
   }
+
+  /** A copy whose clients have the credentials of an administrator. */
+  WorkloadContext asAdmin() {
+    return new WorkloadContext(
+        addresses,
+        adminOptions,
+        adminOptions,
+        kafkaAddresses,
+        disks,
+        sourceCluster,
+        prefix,
+        seed,
+        ratePerSecond);
+  }
 }

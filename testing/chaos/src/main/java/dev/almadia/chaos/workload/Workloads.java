@@ -184,7 +184,8 @@ public final class Workloads {
     AtomicLong versions = new AtomicLong();
     return new ClientWorkload(
         "schemas",
-        context,
+        // Only an administrator may import.
+        context.asAdmin(),
         options(1, new Clients(0, 0, 0, 0, 0), context.ratePerSecond()),
         (world, cluster) -> SchemaWorkload.start(world, cluster, versions::incrementAndGet),
         minimums -> minimums.atLeast("schema versions", VERSIONS_MIN, versions.get()));
