@@ -12,6 +12,7 @@ import dev.almadia.broker.cluster.core.health.MemoryRules;
 import dev.almadia.broker.cluster.core.health.Obstacles;
 import dev.almadia.broker.cluster.core.health.RepairHints;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.FormerDisk;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
@@ -203,7 +204,8 @@ final class HealthCheck {
                 Obstacles.finding(broker, one.obstacle()).toBuilder().clearSeverity().build());
           }
         });
-    for (int broker : image.brokers().keySet()) {
+    for (BrokerImage member : image.brokers().values()) {
+      int broker = member.brokerId();
       DiskReport ofDisk = context.diskOf(broker);
       if (ofDisk != null) {
         DiskFindings.of(broker, ofDisk).ifPresent(findings::add);
@@ -216,7 +218,9 @@ final class HealthCheck {
             Severity.SEVERITY_WARNING,
             "brokers/" + broker,
             "broker " + broker + " does not answer broker " + context.brokerId(),
-            "start it, or check the network between them; if it ends again, the last line of its log says what to do");
+            image.wasGivenUp(broker, member.incarnation())
+                ? "its disk was given up as lost, so start it on an empty data directory, or remove it: almadia brokers decommission ID"
+                : "start it, or check the network between them; if it ends again, the last line of its log says what to do");
       }
     }
   }

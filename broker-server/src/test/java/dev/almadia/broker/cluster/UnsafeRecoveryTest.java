@@ -18,6 +18,7 @@ import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ForcedLine;
+import dev.almadia.v1.GetClusterHealthRequest;
 import dev.almadia.v1.GetClusterRequest;
 import dev.almadia.v1.OperationState;
 import dev.almadia.v1.RecoverPlan;
@@ -83,6 +84,17 @@ class UnsafeRecoveryTest {
                       .extracting(ForcedLine::getMessage)
                       .anyMatch(text -> text.contains("brokers [1, 2] are given up"))
                       .anyMatch(text -> text.contains("2 of 2 partitions were forced")));
+      // For a few seconds, health still reports what the lost brokers said during their start.
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(
+                          stub(left)
+                              .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
+                              .getFindingsList())
+                      .filteredOn(finding -> finding.getCode().equals("BROKER_UNREACHABLE"))
+                      .hasSize(2)
+                      .allMatch(finding -> finding.getHint().contains("an empty data directory")));
 
       cluster.start(1);
       await()
