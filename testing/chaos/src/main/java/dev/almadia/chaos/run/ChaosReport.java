@@ -128,15 +128,6 @@ public record ChaosReport(
         .toList();
   }
 
-  /** The longest recovery, in seconds; 0 if there was none. */
-  public double slowestRecovery() {
-    return episodes.stream()
-        .flatMap(episode -> episode.cases().stream())
-        .mapToDouble(Case::recovery)
-        .max()
-        .orElse(0);
-  }
-
   public long operations() {
     return episodes.stream()
         .flatMap(episode -> episode.verdicts().stream())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.run;
 
+import java.util.List;
 import java.util.Locale;
 
 /** Summarizes a run in a few lines. */
@@ -9,8 +10,6 @@ public final class Summary {
 
   static String of(ChaosReport.Episode episode) {
     long operations = episode.verdicts().stream().mapToLong(ChaosReport.Verdict::count).sum();
-    double recovery =
-        episode.cases().stream().mapToDouble(ChaosReport.Case::recovery).max().orElse(0);
     return String.format(
         Locale.ROOT,
         "episode %d: %s: %s; %,d operations, %s%s",
@@ -19,26 +18,34 @@ public final class Summary {
         episode.isBroken() ? "BROKEN" : "all promises kept",
         operations,
         counted(episode.cases().size(), "case"),
-        episode.cases().isEmpty()
-            ? ""
-            : String.format(Locale.ROOT, ", full service after %.1f s at most", recovery));
+        episode.cases().isEmpty() ? "" : ", " + slowestRecovery(episode.cases()));
   }
 
   /** All of it in one line. */
   public static String of(ChaosReport report) {
-    long cases = report.episodes().stream().mapToLong(episode -> episode.cases().size()).sum();
+    List<ChaosReport.Case> cases =
+        report.episodes().stream().flatMap(episode -> episode.cases().stream()).toList();
     return String.format(
         Locale.ROOT,
-        "%s: %s, %s, %,d operations in %.0f s; full service after %.1f s at most%s",
+        "%s: %s, %s, %,d operations in %.0f s; %s%s",
         report.isBroken() ? "BROKEN" : "all promises kept",
         counted(report.episodes().size(), "episode"),
-        counted(cases, "case"),
+        counted(cases.size(), "case"),
         report.operations(),
         report.seconds(),
-        report.slowestRecovery(),
+        slowestRecovery(cases),
         report.processors() == 0
             ? ""
             : "; brokers ran as on " + counted(report.processors(), "processor"));
+  }
+
+  private static String slowestRecovery(List<ChaosReport.Case> cases) {
+    return cases.stream().anyMatch(one -> one.recovery() < 0)
+        ? "full service did not return"
+        : String.format(
+            Locale.ROOT,
+            "full service after %.1f s at most",
+            cases.stream().mapToDouble(ChaosReport.Case::recovery).max().orElse(0));
   }
 
   static String counted(long number, String thing) {
