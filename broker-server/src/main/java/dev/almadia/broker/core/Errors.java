@@ -8,6 +8,8 @@ public final class Errors {
   /** Pause that a caller is asked to make before a retry, in milliseconds. */
   public static final long RETRY_AFTER_MS = 50;
 
+  private static final String MISSED_REVOCATION = "missed_revocation";
+
   private Errors() {}
 
   /** A field has a value that the rule does not allow. */
@@ -148,5 +150,23 @@ public final class Errors {
         bytesMax,
         "setting",
         "max_message_bytes");
+  }
+
+  /** This broker refuses a request because the broker that forwarded it has missed a revocation. */
+  public static BrokerError missedRevocation(int brokerId) {
+    return BrokerError.of(
+            ErrorReason.ERROR_REASON_NO_LEADER,
+            "Broker "
+                + brokerId
+                + " has newer permissions than the broker that forwarded this request; retry, or use another broker",
+            "broker_id",
+            brokerId,
+            "cause",
+            MISSED_REVOCATION)
+        .retryAfter(RETRY_AFTER_MS);
+  }
+
+  public static boolean isMissedRevocation(BrokerError error) {
+    return MISSED_REVOCATION.equals(error.metadata().get("cause"));
   }
 }

@@ -7,6 +7,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
@@ -347,15 +348,18 @@ public final class AccessControl {
   }
 
   /**
-   * Verifies that a broker with this revision of the rights has missed no revocation. The refusal
-   * is retryable, because that broker catches up.
+   * Checks that a broker with this revision of the rights has missed no revocation. The refusal is
+   * retryable, because that broker catches up, and so it is not audited.
    */
-  public Decision<Ok> verifySender(long revision) {
+  public Decision<Ok> checkSender(long revision) {
+    if (!isEnforced()) {
+      return Decision.ok();
+    }
     if (!isReplayed()) {
       return Decision.refuse(AccessRefusals.starting(brokerId));
     }
     return revision < rights().lastRevocation()
-        ? Decision.refuse(AccessRefusals.missedRevocation(brokerId))
+        ? Decision.refuse(Errors.missedRevocation(brokerId))
         : Decision.ok();
   }
 

@@ -97,15 +97,4 @@ public final class AccessRefusals {
             brokerId)
         .retryAfter(Errors.RETRY_AFTER_MS);
   }
-
-  static BrokerError missedRevocation(int brokerId) {
-    return BrokerError.of(
-            ErrorReason.ERROR_REASON_NO_LEADER,
-            "Broker "
-                + brokerId
-                + " has newer permissions than the broker that forwarded this request; retry, or use another broker",
-            "broker_id",
-            brokerId)
-        .retryAfter(Errors.RETRY_AFTER_MS);
-  }
 }

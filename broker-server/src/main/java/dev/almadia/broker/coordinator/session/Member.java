@@ -281,8 +281,9 @@ final class Member implements Membership.Listener, RecordSender.Session {
   @Override
   public void notRenewed(BrokerError error) {
     progress.reportAgain();
-    if (context.broker().isCutOff()) {
-      // The client comes back through another broker, which reaches the coordinator.
+    if (context.broker().isCutOff()
+        || (Errors.isMissedRevocation(error) && membership.isOverdue())) {
+      // The client comes back through another broker, which the coordinator serves.
       stream.fail(error);
     }
   }

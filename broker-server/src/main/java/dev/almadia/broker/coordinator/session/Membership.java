@@ -78,7 +78,7 @@ final class Membership {
   private final MemberCommands commands;
   private long revision; // of the last assignment seen
   private boolean renewedOnce; // a watch has been answered
-  private long renewedNanos; // when the last answered watch was sent
+  private long renewedNanos; // when the last answered watch was sent; at first, the start
 
   // Set on the stream executor; read where a command is tried again.
   private volatile boolean ended;
@@ -93,6 +93,7 @@ final class Membership {
     this.listener = listener;
     this.memberId = options.getMemberId();
     this.epoch = epoch;
+    this.renewedNanos = context.nanoTime();
     this.commands = new MemberCommands(options.getGroup(), memberId, epoch);
   }
 
@@ -101,7 +102,12 @@ final class Membership {
    * cancelled call return at once and would repeat in a busy loop.
    */
   boolean hasLease() {
-    return !ended && renewedOnce && context.nanoTime() - renewedNanos < LEASE_NANOS;
+    return !ended && renewedOnce && !isOverdue();
+  }
+
+  /** Whether no watch has been answered for the length of a lease. */
+  boolean isOverdue() {
+    return context.nanoTime() - renewedNanos >= LEASE_NANOS;
   }
 
   /** Renews the lease repeatedly until {@link #end}. */

@@ -457,7 +457,7 @@ public final class DecisionCalls {
       return leaders
           .forwarder()
           .unary(
-              Forwarder.Destination.of(brokerId),
+              Forwarder.Destination.of(brokerId).onBehalfOf(call.caller()),
               DecisionServiceGrpc.getDecideMethod(),
               next(),
               effect,

@@ -101,11 +101,11 @@ public final class KafkaTransactionCalls implements KafkaConfirmations {
   }
 
   /** Aborts a transaction at its coordinator, and returns its state. */
-  public CompletableFuture<TransactionState> abort(String id) {
+  public CompletableFuture<TransactionState> abort(String id, Caller caller) {
     return calls
         .decide(
             DecideRequest.newBuilder().setLog(TransactionId.of(id).log()).setAbort(id).build(),
-            detached())
+            CallContext.detached(caller, Context.ROOT))
         .thenApply(answer -> answer.getStatuses(0).getState());
   }
 

@@ -231,21 +231,25 @@ public final class AccessGate {
             : null;
     Caller caller = mark == null ? Caller.ANONYMOUS : mark.caller();
     Context context = mark == null ? Context.current() : CallContext.current().contextWith(caller);
+    // A broker sends no mark with its own work, and before 0.5.0 with no internal RPC.
+    CallRights sender =
+        isCheckedBySender && mark != null
+            ? () -> access.checkSender(mark.revision())
+            : Decision::ok;
     RevocableCall<Q, R> revocable = rule == null ? null : new RevocableCall<>(call, broker, rule);
     return new SimpleForwardingServerCallListener<>(
         revocable == null
-            ? next.startCall(call, headers)
+            ? next.startCall(
+                ForwardedKafkaFetch.isOne(call) ? new ForwardedKafkaFetch<>(call, sender) : call,
+                headers)
             : revocable.start(context, headers, next)) {
       // The mark is checked with the message, whose checksum covers it.
       @Override
       public void onMessage(Q message) {
         if (access.isEnforced()) {
           checkBroker(call);
-          // A broker before 0.5.0 sends no mark with an internal RPC.
-          if (isCheckedBySender && mark != null) {
-            access.verifySender(mark.revision()).require();
-          }
         }
+        sender.check().require();
         if (revocable != null) {
           revocable.admit(caller, () -> check((Message) message)).require();
         }

@@ -3,6 +3,7 @@ package dev.almadia.broker.transport.grpc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.Caller;
+import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.CoordinatorServiceGrpc;
 import dev.almadia.internal.v1.DecisionServiceGrpc;
 import dev.almadia.internal.v1.ForwardedCaller;
@@ -29,6 +30,7 @@ public final class ForwardedCallers {
 
   private static final Set<String> CHECKED_BY_SENDER =
       Stream.of(
+              BrokerServiceGrpc.getHandOverGroupsMethod(),
               CoordinatorServiceGrpc.getChangeGroupMethod(),
               CoordinatorServiceGrpc.getWatchMemberMethod(),
               CoordinatorServiceGrpc.getKafkaGroupMethod(),

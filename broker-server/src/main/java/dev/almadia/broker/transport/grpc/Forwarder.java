@@ -71,7 +71,8 @@ public final class Forwarder {
    *
    * @param brokerId the broker
    * @param topicId the topic that it is about, 0 if it is about none or any
-   * @param caller required for a method of the public API; internal methods ignore it
+   * @param caller required for a method of the public API; with an internal one, only {@link
+   *     Caller#SYSTEM} matters, and says that no client has asked
    */
   public record Destination(int brokerId, long topicId, @Nullable Caller caller) {
     /** A broker, for a call that is not about a topic. */
@@ -232,10 +233,12 @@ public final class Forwarder {
     }
 
     private @Nullable Caller namedCaller() {
+      Caller caller = to.caller();
       if (isPublic(method)) {
-        return to.caller();
+        return caller;
       }
-      return ForwardedCallers.isCheckedBySender(method) ? Caller.ANONYMOUS : null;
+      boolean isOwnWork = caller != null && caller.kind() == Caller.Kind.SYSTEM;
+      return ForwardedCallers.isCheckedBySender(method) && !isOwnWork ? Caller.ANONYMOUS : null;
     }
 
     private void ended(Status status, Metadata trailers, boolean wasSent) {

@@ -18,6 +18,7 @@ import dev.almadia.broker.transport.grpc.ForwardedCallers;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.CoordinatorServiceGrpc;
+import dev.almadia.internal.v1.FetchKafkaResponse;
 import dev.almadia.v1.Permission;
 import dev.almadia.v1.ProduceStreamResponse;
 import dev.almadia.v1.RefusedCalls;
@@ -197,6 +198,24 @@ class AccessGateTest {
         .contains("message");
     assertThat(internal(BrokerServiceGrpc.getRegisterBrokerMethod(), before).handled)
         .contains("message");
+  }
+
+  @Test
+  void aForwardedKafkaFetchThatWaitsAcrossARevocationReturnsNothing() {
+    access.change(ENFORCE);
+    var before = internal(DataMethods.FETCH_KAFKA, access.control.revision());
+    access.change(REVOKE);
+    var after = internal(DataMethods.FETCH_KAFKA, access.control.revision());
+
+    for (var fetch : List.of(before, after)) {
+      fetch.guarded.sendMessage(FetchKafkaResponse.getDefaultInstance());
+      fetch.complete();
+    }
+
+    assertThat(before.sent).isEmpty();
+    assertThat(before.end).isEqualTo("NO_LEADER");
+    assertThat(after.sent).hasSize(1);
+    assertThat(after.end).isEqualTo("OK");
   }
 
   @Test
@@ -413,7 +432,7 @@ class AccessGateTest {
     return new Wire<>(DataMethods.FETCH, certificate, gate::forBrokers).send("topic: 't'");
   }
 
-  private Wire<?, ?> internal(MethodDescriptor<?, ?> method, long revision) {
+  private <Q, R> Wire<Q, R> internal(MethodDescriptor<Q, R> method, long revision) {
     headers.put(
         ForwardedCallers.HEADER, ForwardedCallers.encode(Caller.ANONYMOUS, revision, false));
     return new Wire<>(method, BROKER, gate::forBrokers).send("");
