@@ -231,7 +231,7 @@ public final class AccessGate {
             : null;
     Caller caller = mark == null ? Caller.ANONYMOUS : mark.caller();
     Context context = mark == null ? Context.current() : CallContext.current().contextWith(caller);
-    // A broker sends no mark with its own work, and before 0.5.0 with no internal RPC.
+    // There is no mark on a broker's own work, or on internal RPCs from versions before 0.5.0.
     CallRights sender =
         isCheckedBySender && mark != null
             ? () -> access.checkSender(mark.revision())

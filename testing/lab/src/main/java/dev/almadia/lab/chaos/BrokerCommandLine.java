@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /** Builds the command line that starts a broker process with this process's Java and class path. */
 final class BrokerCommandLine {
-  /** Several share a machine, so each has little. The launcher explains the spaces. */
+  /** Several share a machine, so each has little. See bin/almadia for the other options. */
   private static final List<String> MEMORY =
       List.of(
           "-Xms128m",
