@@ -155,7 +155,9 @@ class SecureClusterTest {
     assertThat(ok("access whoami --certs " + lost)).contains("client/lost", "no roles");
     ok("security refuse " + lost.resolve("tls.crt"));
     assertThat(run("access whoami --certs " + lost).exitCode()).isEqualTo(ExitCode.AUTH);
-    assertThat(ok("security status")).contains("mode: enforced", "broker/3", "refused: ");
+    // The certificate of a broker that answers late is left out.
+    String status = await().until(() -> ok("security status"), shown -> shown.contains("broker/3"));
+    assertThat(status).contains("mode: enforced", "broker/3", "refused: ");
     new Cli()
         .plain("topics", "list", "--server", CLUSTER.servers())
         .refuses(ExitCode.AUTH, "TLS_REQUIRED", "--certs");

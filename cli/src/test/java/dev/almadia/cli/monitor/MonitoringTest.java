@@ -71,7 +71,10 @@ class MonitoringTest {
   void keepsTheHistoryOfTopicsAndBrokers() {
     awaitOutput("cluster history --topic orders", "Z +(0\\.)?[1-9]");
     awaitOutput("cluster history --broker 2", "(?s)DISK-FREE-BYTES.*iB\n");
-    assertThat(out("brokers describe 2")).contains("records/s", "clock offset");
+    // The load of a broker that answers late is left out.
+    await()
+        .untilAsserted(
+            () -> assertThat(out("brokers describe 2")).contains("records/s", "clock offset"));
   }
 
   @Test

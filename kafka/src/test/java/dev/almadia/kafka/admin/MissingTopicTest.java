@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.admin;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.LogLines;
@@ -35,7 +36,9 @@ class MissingTopicTest {
           .asString()
           .contains(
               "WARN", "'orders'", "kafka-auto-create-partitions", "almadia topics create orders");
-      assertThat(notes(cluster))
+      // Broker 2 leaves the note out if broker 1 answers late.
+      List<Finding> named = await().until(() -> notes(cluster), found -> !found.isEmpty());
+      assertThat(named)
           .singleElement()
           .satisfies(
               one ->
