@@ -291,7 +291,8 @@ class MirrorsCommandTest {
   @Test
   void skippedOffsetsDoNotCountForRetention() {
     source.out("topics create few --partitions 1 --config retention.records=3");
-    source.write("few", "k:a", "k:b");
+    // Retention removes whole batches, so these two must share one.
+    source.run("produce few --key-separator : --atomic", "k:a\nk:b\n").succeeds();
     target.mirror("few", source);
     assertThat(target.run("mirrors promote few --all --force --skip 100 --yes").succeeds().err())
         .contains("few: retention.records");
