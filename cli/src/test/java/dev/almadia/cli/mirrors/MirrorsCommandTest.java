@@ -353,7 +353,9 @@ class MirrorsCommandTest {
                 assertThat(source.run(restore + " --dry-run -o json").out())
                     .containsPattern("\"records\": ?\"?7\\b"));
     Hang.await()
-        .until(() -> source.client.admin().getPartition("gaps", 0).getUploadedLocalBytes() == 0);
+        .until(
+            () -> source.client.admin().getPartition("gaps", 0),
+            one -> one.getUploadedBytes() > 0 && one.getUploadedLocalBytes() == 0);
     assertReadersAgree(source, "gaps", "in-segments");
 
     source.out(restore);
