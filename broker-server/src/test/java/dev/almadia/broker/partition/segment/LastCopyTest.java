@@ -8,8 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
 import dev.almadia.broker.partition.core.segment.SegmentSummary;
+import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
+import dev.almadia.internal.v1.Catalog;
+import dev.almadia.storage.objects.ObjectStore;
+import dev.almadia.storage.objects.StoreAddress;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DiscardOtherHistoriesRequest;
@@ -46,6 +50,7 @@ class LastCopyTest {
   @TempDir Path folder;
   private TestCluster cluster;
   private Path store;
+  private String clusterId;
 
   @BeforeEach
   void startWithOneUploadedRecord() throws Exception {
@@ -60,6 +65,8 @@ class LastCopyTest {
     var unused = topics().createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
     cluster.awaitSettled();
     save("first");
+    clusterId = cluster.runningBroker(1).image().clusterId();
+    await().ignoreExceptions().until(() -> catalog().getTopicsCount() == 1);
   }
 
   @AfterEach
@@ -92,6 +99,13 @@ class LastCopyTest {
         .until(
             this::partition,
             now -> now.getUploadedBytes() > uploadedBytes && now.getBackupAgeMs() == 0);
+  }
+
+  /** The newest one. A partition's backup age does not cover it. */
+  private Catalog catalog() {
+    try (ObjectStore objects = StoreAddress.of(store).open()) {
+      return SavedCluster.read(objects, "", clusterId, 1, null).newestCatalog();
+    }
   }
 
   private List<String> findings() {
@@ -168,8 +182,11 @@ class LastCopyTest {
     cluster.stop(1);
     copy(data, folder.resolve("copy"));
     List<Path> shared = segments();
+    long sharedMs = catalog().getTimeMs();
     restart();
     save("lost");
+    // The cluster has another history only if this run leaves a catalog.
+    await().ignoreExceptions().until(() -> catalog().getTimeMs() > sharedMs);
     cluster.stop(1);
     List<Path> newer = segments().stream().filter(file -> !shared.contains(file)).toList();
     cluster.wipe(1);
@@ -192,7 +209,6 @@ class LastCopyTest {
     assertThat(topics().createTopic(restore.build()).getRestored().getRecords()).isEqualTo(2);
 
     // The discard spares what the restored topic has yet to copy.
-    String clusterId = cluster.runningBroker(1).image().clusterId();
     var discard = DiscardOtherHistoriesRequest.newBuilder().setClusterId(clusterId).build();
     await().ignoreExceptions().until(() -> topics().discardOtherHistories(discard).getKept() == 0);
     assertThat(BrokerClusterTest.fetch(cluster.channel(1), "old", 0))
