@@ -120,8 +120,11 @@ class OpenJobsTest {
     ask(queue, "host-1", false);
 
     ListJobsResponse first = at(2, "listed").stub().listJobs(jobs(queue).setPageSize(1).build());
+    ListJobsRequest next = jobs(queue).setPageToken(first.getNextPageToken()).build();
+    // A page ends early if its partitions answer slowly.
     ListJobsResponse rest =
-        at(3, "listed").stub().listJobs(jobs(queue).setPageToken(first.getNextPageToken()).build());
+        await()
+            .until(() -> at(3, "listed").stub().listJobs(next), page -> page.getJobsCount() >= 2);
 
     assertThat(first.getJobsList()).extracting(OpenJob::getOffset).containsExactly(0L);
     assertThat(rest.getJobsList())
