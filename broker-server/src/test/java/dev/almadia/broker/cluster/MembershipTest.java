@@ -180,6 +180,7 @@ class MembershipTest {
               stub(cluster.channel(1))
                   .drainBroker(DrainBrokerRequest.newBuilder().setBrokerId(2).build()));
       assertThat(drained.getState()).isEqualTo(OperationState.OPERATION_STATE_DONE);
+      cluster.awaitSettled();
       assertThat(brokers(cluster.channel(1)).get(1).getLeaders()).isZero();
 
       assertThatThrownBy(
@@ -234,6 +235,8 @@ class MembershipTest {
                   .drainBroker(DrainBrokerRequest.newBuilder().setBrokerId(2).build()));
 
       assertThat(drained.getState()).isEqualTo(OperationState.OPERATION_STATE_DONE);
+      // A drain may end while the last elections still run.
+      cluster.awaitSettled();
       Map<Integer, Integer> leaders = new TreeMap<>();
       for (Partition partition : partitions(cluster.channel(3))) {
         leaders.put(partition.getPartition(), partition.getLeaderBrokerId());
