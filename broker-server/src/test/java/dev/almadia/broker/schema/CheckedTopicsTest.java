@@ -183,7 +183,8 @@ class CheckedTopicsTest {
     ok(
         "RegisterSchema",
         "subject: 'slow-value' schema {type: SCHEMA_TYPE_JSON text: '{\"pattern\":\"^([a-z]+ ?)*$\"}'}");
-    String slow = "records {value: '\"" + "a".repeat(20_000) + ".\"'} ";
+    // Each outlasts a turn, and all together stay far below the time that a batch may take.
+    String slow = "records {value: '\"" + "a".repeat(3_000) + ".\"'} ";
     String quick = "records {value: '\"a\"'} ";
 
     assertThat(produce(1, "slow", batch(slow + quick + slow + slow + quick + slow)))
