@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core.access;
 
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -11,6 +12,7 @@ import dev.almadia.broker.metadata.core.access.ApiTokens;
 import dev.almadia.broker.metadata.core.access.Principals;
 import dev.almadia.broker.metadata.core.access.StoredKey;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.routing.core.Router;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.HashedApiKey;
@@ -18,6 +20,7 @@ import dev.almadia.v1.ApiKey;
 import dev.almadia.v1.BrokerCertificate;
 import dev.almadia.v1.CreateApiKeyRequest;
 import dev.almadia.v1.DeleteApiKeyRequest;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetSecurityReportResponse;
 import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.RefuseCertificateRequest;
@@ -183,6 +186,16 @@ public final class AccessPlanner {
       return AccessRules.refuse(
           "quorum",
           "The metadata would lose its majority without the brokers that use this certificate; give them a new one first");
+    }
+    if (ofVoters.size() < voters.size() && remaining * 2 <= voters.size()) {
+      return Decision.refuse(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_QUORUM_LOST,
+              "Too few brokers have said which certificate they use, so the metadata might lose its majority; retry",
+              "topic",
+              Router.METADATA,
+              "partition",
+              0));
     }
     return AccessRules.checkLimit(
             "refused certificates", access.refusedFingerprints().size() + 1, AccessRules.ITEMS_MAX)

@@ -28,6 +28,7 @@ import dev.almadia.v1.Binding;
 import dev.almadia.v1.BrokerCertificate;
 import dev.almadia.v1.CreateApiKeyRequest;
 import dev.almadia.v1.DeleteApiKeyRequest;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ExplainAccessRequest;
 import dev.almadia.v1.ExplainAccessResponse;
 import dev.almadia.v1.GetSecurityReportResponse;
@@ -242,6 +243,18 @@ class AccessPlannersTest {
                 Map.of(1, stolen, 2, other)))
         .map(inUse -> causeOf(AccessPlanner.refuseCertificate(image, request, inUse)))
         .containsExactly("", "quorum", "quorum");
+  }
+
+  @Test
+  void aSilentVoterMayUseTheRefusedCertificate() {
+    var request = RefuseCertificateRequest.newBuilder().setFingerprint("ab".repeat(32)).build();
+    BrokerCertificate other = BrokerCertificate.newBuilder().setFingerprint("other").build();
+
+    assertThat(AccessPlanner.refuseCertificate(image, request, Map.of(1, other)).error().reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_QUORUM_LOST);
+    assertThat(
+            AccessPlanner.refuseCertificate(image, request, Map.of(1, other, 2, other)).isRefused())
+        .isFalse();
   }
 
   @Test
