@@ -96,6 +96,16 @@ public final class MetadataChanges {
             .toList());
   }
 
+  /**
+   * Holds back the response to a change until the client's broker shows it. The change is made, so
+   * a wait that fails is no error.
+   */
+  public <R> CompletableFuture<R> whenCaughtUp(R answer, CallContext call) {
+    return call.hop() == Hop.FORWARDED
+        ? CompletableFuture.completedFuture(answer)
+        : Async.decided(context.metadataBarrier(call.deadline())).thenApply(passed -> answer);
+  }
+
   private final class Steps<Q, R> implements LeaderCall.Steps<R> {
     private final MetadataChange<Q, R> change;
     private final Hop hop;

@@ -31,7 +31,12 @@ public record MetadataLeaderCall<Q, R>(
         .start(
             RetryBudget.of(parts.context(), call.deadline(), ROUTE_MS),
             () -> parts.router().routeMetadata(call.hop()),
-            leader -> steps.get());
+            leader -> steps.get())
+        .thenCompose(
+            answer ->
+                effect == Forwarder.Effect.READ
+                    ? CompletableFuture.completedFuture(answer)
+                    : new MetadataChanges(parts).whenCaughtUp(answer, call));
   }
 
   public Deadline deadlineOf(CallContext call) {

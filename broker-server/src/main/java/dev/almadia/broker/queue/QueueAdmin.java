@@ -433,6 +433,7 @@ final class QueueAdmin {
               new MetadataChange<>(
                   method, request, plan, false, !hasEtag, answer, (image, answered) -> true))
           .whenComplete(Cleanup.of((answered, thrown) -> shares.release(reservation)))
+          .thenCompose(answered -> changes.whenCaughtUp(answered, call))
           .thenCompose(answered -> changes.awaitPropagation().thenApply(known -> answered));
     } finally {
       context.detach(before);

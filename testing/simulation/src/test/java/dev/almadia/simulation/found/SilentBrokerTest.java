@@ -4,6 +4,7 @@ package dev.almadia.simulation.found;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
@@ -15,6 +16,8 @@ import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimProcess;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.CreateQueueGroupRequest;
+import dev.almadia.v1.CreateQueueGroupResponse;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.FetchRequest;
@@ -25,6 +28,8 @@ import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.QueueConfig;
+import dev.almadia.v1.QueueServiceGrpc;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
@@ -32,11 +37,14 @@ import dev.almadia.v1.SubscribeRequest;
 import dev.almadia.v1.SubscribeResponse;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.UpdateQueueGroupRequest;
+import dev.almadia.v1.UpdateQueueGroupResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -250,6 +258,39 @@ class SilentBrokerTest {
 
     assertThat(cluster.runUntil(500, answer::isThere)).isTrue();
     assertThat(answer.errors).singleElement().asString().contains("UNAVAILABLE");
+  }
+
+  /** The metadata leader stops waiting for it after a second. */
+  @Test
+  void aLaggingBrokerShowsTheChangeOfAQueueThatItHasHandled() {
+    int leader =
+        Objects.requireNonNull(cluster.broker(1).running())
+            .router()
+            .leaderOf(MetadataImage.METADATA_GROUP)
+            .brokerId();
+    int lagging = leader % 3 + 1;
+    var queues = QueueServiceGrpc.newStub(cluster.channel(client, lagging));
+    Answer<CreateQueueGroupResponse> made = new Answer<>();
+    queues.createQueueGroup(
+        CreateQueueGroupRequest.newBuilder().setGroup("jobs").addTopics(NAME).build(), made);
+    assertThat(written(List.of(made), 10_000)).isTrue();
+    rests();
+
+    cluster.world().network().delay(leader, lagging, TimeUnit.MILLISECONDS.toNanos(1_200), 0);
+    Answer<UpdateQueueGroupResponse> paused = new Answer<>();
+    queues.updateQueueGroup(
+        UpdateQueueGroupRequest.newBuilder()
+            .setGroup("jobs")
+            .setConfig(QueueConfig.newBuilder().setPaused(true))
+            .build(),
+        paused);
+    cluster.runFor(100);
+    cluster.world().network().calm(leader, lagging);
+
+    assertThat(written(List.of(paused), 10_000)).isTrue();
+
+    assertThat(Objects.requireNonNull(cluster.broker(lagging).running()).image().revision())
+        .isEqualTo(cluster.image().revision());
   }
 
   /** What a broker leads alone needs no other one. */
