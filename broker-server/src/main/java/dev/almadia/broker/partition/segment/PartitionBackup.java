@@ -239,7 +239,8 @@ final class PartitionBackup {
         offset < list.endOffset()
             ? list.segments().get(list.numberOf(offset))::getFirstAppendMs
             : unrolledMs;
-    ageMs = offset < view.highWatermark() ? ageMs(config, offset, appendMs) : 0;
+    // An age of 0 says that the backup is complete.
+    ageMs = offset < view.highWatermark() ? Math.max(1, ageMs(config, offset, appendMs)) : 0;
   }
 
   /** For how long a batch of the log has waited, by the clock that says more. */
