@@ -86,10 +86,10 @@ final class ClusterFactsCollector {
 
   /** When the broker was connected last, milliseconds since 1970; 0 if not since the start. */
   long lastHeardMillis(int brokerId) {
-    if (context.isReachable(brokerId)) {
-      return context.wallMillis();
-    }
     synchronized (links) {
+      if (context.isReachable(brokerId)) {
+        heardMillis.put(brokerId, context.wallMillis());
+      }
       return heardMillis.getOrDefault(brokerId, 0L);
     }
   }
