@@ -159,8 +159,10 @@ final class DiskFaults {
 
   /** Lets the brokers find the damage before the next fault can hit another copy. */
   private static String readAllReplicas(Admin admin) {
+    String where = "";
     try {
       for (Partition partition : admin.listPartitions("")) {
+        where = partition.getTopic() + "/" + partition.getPartition() + ": ";
         var unused =
             admin.verifyPartition(
                 VerifyPartitionRequest.newBuilder()
@@ -171,7 +173,7 @@ final class DiskFaults {
       }
       return "";
     } catch (AlmadiaException e) {
-      return "; not all replicas could be read afterwards: " + e.getMessage();
+      return "; not all replicas could be read afterwards: " + where + e.getMessage();
     }
   }
 

@@ -82,7 +82,7 @@ public final class Plans {
               5),
           new ChaosPlan(
               "ci",
-              "a quarter of an hour: a selection of faults, all workloads",
+              "15 minutes or more: a selection of faults, all workloads",
               3,
               CI_FAULTS,
               List.of(),
