@@ -16,6 +16,7 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.TopicLookup;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.GroupHandOver;
 import dev.almadia.internal.v1.HandOverGroupsRequest;
@@ -141,7 +142,8 @@ final class LeaderTransfer {
     private final String topic;
     private final int partition;
     private final int target;
-    private final @Nullable Deadline deadline = Context.current().getDeadline();
+    private final Context call = Context.current();
+    private final @Nullable Deadline deadline = call.getDeadline();
     private final Deadline budget = context.deadlineAfter(BUDGET_MS);
     private int looks;
 
@@ -166,7 +168,10 @@ final class LeaderTransfer {
         done.completeExceptionally(new BrokerException(late()));
         return;
       }
-      if (leader.brokerId() != 0 && looks++ % LOOKS_PER_ASK == 0) {
+      // A revocation ends the requests but not the wait, because an earlier one may still succeed.
+      if (leader.brokerId() != 0
+          && looks++ % LOOKS_PER_ASK == 0
+          && !CallRights.check(call).isRefused()) {
         handOvers.request(
             leader.brokerId(),
             HandOverGroupsRequest.newBuilder()

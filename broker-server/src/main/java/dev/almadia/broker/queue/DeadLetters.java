@@ -15,6 +15,7 @@ import dev.almadia.broker.partition.core.queue.QueueRow;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.OpaqueProduceAtomicRequest;
 import dev.almadia.internal.v1.TransactionHandle;
@@ -175,7 +176,9 @@ final class DeadLetters {
             request -> {
               // The right may have gone during the read and the step.
               rights.checkDeadLetter(queue).require();
-              return transactions.produceAtomic(request.value(), CALL);
+              Context eachTry =
+                  Context.ROOT.withValue(CallRights.KEY, () -> rights.checkDeadLetter(queue));
+              return transactions.produceAtomic(request.value(), CALL.in(eachTry));
             },
             broker.timers())
         .exceptionallyCompose(

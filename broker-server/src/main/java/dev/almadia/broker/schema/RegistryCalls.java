@@ -341,25 +341,25 @@ final class RegistryCalls {
         .thenCompose(registry -> work.run(request, call, () -> rule.apply(registry)));
   }
 
-  /** A change may wait long, so its rights are checked again when it is decided. */
+  /** A change may wait long, so its rights are checked again when it is decided and sent. */
   private <T> CompletableFuture<T> change(
       Message request,
       CallContext call,
       Supplier<Decision<Ok>> allowed,
       Function<Registry, Decision<Change<T>>> rule) {
-    Function<Registry, Decision<Change<T>>> checked =
-        registry ->
+    CallRights rights =
+        () ->
             CallRights.check(call.context())
-                .then(ok -> broker.access().isEnforced() ? allowed.get() : Decision.ok())
-                .then(ok -> bounded(call.caller(), rule, registry));
+                .then(ok -> broker.access().isEnforced() ? allowed.get() : Decision.ok());
+    Function<Registry, Decision<Change<T>>> checked =
+        registry -> rights.check().then(ok -> bounded(call.caller(), rule, registry));
     return work.admit(
         request,
         call,
         () ->
             log.change(
-                call.caller().principal(),
-                registry -> work.decide(call, () -> checked.apply(registry)),
-                call.deadline()));
+                call.in(call.context().withValue(CallRights.KEY, rights)),
+                registry -> work.decide(call, () -> checked.apply(registry))));
   }
 
   private <T> Function<Registry, Decision<T>> dryRun(

@@ -10,6 +10,8 @@ import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.schema.core.Change;
 import dev.almadia.broker.schema.core.LogState;
 import dev.almadia.broker.schema.core.Registry;
+import dev.almadia.broker.transport.grpc.CallContext;
+import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -85,15 +87,13 @@ public final class SchemaLog implements MetadataListener, AutoCloseable {
    */
   public <T> CompletableFuture<T> change(
       Function<Registry, CompletableFuture<Change<T>>> decide, @Nullable Deadline deadline) {
-    return change(Caller.SYSTEM.principal(), decide, deadline);
+    return writer.change(CallContext.detached(Caller.SYSTEM, Context.ROOT), decide, deadline);
   }
 
   /** Makes a client's change. Principals take turns. */
   <T> CompletableFuture<T> change(
-      String principal,
-      Function<Registry, CompletableFuture<Change<T>>> decide,
-      @Nullable Deadline deadline) {
-    return writer.change(principal, decide, deadline);
+      CallContext call, Function<Registry, CompletableFuture<Change<T>>> decide) {
+    return writer.change(call, decide, call.deadline());
   }
 
   /** The setting {@code schema-memory-bytes}. */

@@ -106,7 +106,8 @@ final class SchemaPartition {
             Answers.unary((request, call) -> await(request, Hop.FORWARDED, call.context())))
         .addMethod(
             SchemaLogServiceGrpc.getAppendSchemaLogMethod(),
-            Answers.unary((request, call) -> append(request, Hop.FORWARDED, call.deadline())))
+            Answers.unary(
+                (request, call) -> append(request, Hop.FORWARDED, call.context(), call.deadline())))
         .build();
   }
 
@@ -220,10 +221,11 @@ final class SchemaPartition {
 
   /** Appends a batch. It is not sent again once it may have been applied. */
   CompletableFuture<AppendSchemaLogResponse> append(
-      AppendSchemaLogRequest request, Hop hop, @Nullable Deadline deadline) {
+      AppendSchemaLogRequest request, Hop hop, Context call, @Nullable Deadline deadline) {
     return atLeader(
         leaders
             .unary(SchemaLogServiceGrpc.getAppendSchemaLogMethod(), request, Forwarder.Effect.WRITE)
+            .withRightsOf(call)
             .forwardingFor(FORWARD_MS),
         request.getExpected().getGroupId(),
         hop,

@@ -18,12 +18,14 @@ import dev.almadia.broker.schema.core.Change;
 import dev.almadia.broker.schema.core.LogState;
 import dev.almadia.broker.schema.core.Registry;
 import dev.almadia.broker.transport.core.Hop;
+import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.AppendSchemaLogRequest;
 import dev.almadia.internal.v1.StoredMark;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordSet;
+import io.grpc.Context;
 import io.grpc.Deadline;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,10 +82,11 @@ final class SchemaWriter {
 
   /** As {@link SchemaLog#change}. */
   <T> CompletableFuture<T> change(
-      String principal,
+      CallContext call,
       Function<Registry, CompletableFuture<Change<T>>> decide,
       @Nullable Deadline deadline) {
-    Attempts<T> change = new Attempts<>(decide, deadline);
+    String principal = call.caller().principal();
+    Attempts<T> change = new Attempts<>(call.context(), decide, deadline);
     synchronized (this) {
       int held = principal.isEmpty() ? 0 : waiting.get(principal).size();
       if (!FairShares.admits(WAITING_MAX, waiting.size(), held, 1)) {
@@ -135,6 +138,7 @@ final class SchemaWriter {
   private final class Attempts<T> {
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private final Function<Registry, CompletableFuture<Change<T>>> decide;
+    private final Context call;
     private @Nullable Deadline deadline;
 
     /** The batch that may have been applied, or may still be. */
@@ -143,7 +147,11 @@ final class SchemaWriter {
     private int losses;
     private long decidingMs;
 
-    Attempts(Function<Registry, CompletableFuture<Change<T>>> decide, @Nullable Deadline deadline) {
+    Attempts(
+        Context call,
+        Function<Registry, CompletableFuture<Change<T>>> decide,
+        @Nullable Deadline deadline) {
+      this.call = call;
       this.decide = decide;
       this.deadline = deadline;
     }
@@ -273,7 +281,7 @@ final class SchemaWriter {
               .build();
       after(
           // The answer may come on a shard's thread, where the caller must not go on.
-          Async.decided(partition.append(request, Hop.PROXY, deadline))
+          Async.decided(partition.append(request, Hop.PROXY, call, deadline))
               .thenApplyAsync(answer -> answer, Async.timer(broker)),
           answer -> {
             if (answer.isRefused()) {

@@ -18,6 +18,9 @@ public interface CallRights {
   /** The broker's own work has no rights to lose. */
   Context.Key<CallRights> KEY = Context.keyWithDefault("almadia-call-rights", Decision::ok);
 
+  /** Replaces {@link #KEY} in a stream that reads. Only its join of a group asks. */
+  Context.Key<CallRights> READER = Context.keyWithDefault("almadia-reader-rights", Decision::ok);
+
   /** A refusal is final, and it is audited once. */
   Decision<Ok> check();
 

@@ -338,7 +338,7 @@ public final class TransactionApis {
               if (open.getEpoch() != marker.producerEpoch()) {
                 throw Errors.INVALID_PRODUCER_EPOCH.exception();
               }
-              return calls.abort(open.getId(), context.call().caller());
+              return calls.abort(open.getId(), context.call());
             })
         .thenApply(
             state -> {

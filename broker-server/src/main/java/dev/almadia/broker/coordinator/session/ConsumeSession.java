@@ -13,6 +13,7 @@ import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupCommand;
@@ -252,7 +253,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
                     .setMetadataRevision(broker.image().revision()))
             .build();
     Async.whenDone(
-        new GroupCommandSender(broker, services.calls())
+        new GroupCommandSender(broker, services.calls(), CallRights.READER.get(call.context()))
             .change(
                 join,
                 () ->

@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Retryable;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
@@ -28,8 +29,12 @@ final class GroupCommandSender {
 
   private final BrokerContext broker;
   private final GroupCalls calls;
+  private final Context context;
 
-  GroupCommandSender(BrokerContext broker, GroupCalls calls) {
+  /** Each try needs these rights. */
+  GroupCommandSender(BrokerContext broker, GroupCalls calls, CallRights rights) {
+    // Commits and the leave command must outlive the client's call.
+    this.context = Context.ROOT.withValue(CallRights.KEY, rights);
     this.broker = broker;
     this.calls = calls;
   }
@@ -58,8 +63,7 @@ final class GroupCommandSender {
       boolean mayBeDone) {}
 
   private void change(Change change) {
-    // Commits and the leave command must outlive the client's call.
-    Context.ROOT.run(
+    context.run(
         () ->
             Async.whenDone(
                 calls.change(change.command(), null),

@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator.session;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.core.MemberCommands;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -89,7 +90,7 @@ final class Membership {
     this.options = context.options();
     this.calls = calls;
     this.callContext = context.call().context();
-    this.changes = new GroupCommandSender(context.broker(), calls);
+    this.changes = new GroupCommandSender(context.broker(), calls, Decision::ok);
     this.listener = listener;
     this.memberId = options.getMemberId();
     this.epoch = epoch;

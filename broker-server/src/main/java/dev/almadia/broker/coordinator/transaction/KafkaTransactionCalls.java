@@ -101,11 +101,11 @@ public final class KafkaTransactionCalls implements KafkaConfirmations {
   }
 
   /** Aborts a transaction at its coordinator, and returns its state. */
-  public CompletableFuture<TransactionState> abort(String id, Caller caller) {
+  public CompletableFuture<TransactionState> abort(String id, CallContext call) {
     return calls
         .decide(
             DecideRequest.newBuilder().setLog(TransactionId.of(id).log()).setAbort(id).build(),
-            CallContext.detached(caller, Context.ROOT))
+            CallContext.detached(call.caller(), call.context().fork()))
         .thenApply(answer -> answer.getStatuses(0).getState());
   }
 

@@ -81,6 +81,9 @@ public final class AccessGate {
           DataMethods.FETCH.getFullMethodName(),
           DataMethods.RESOLVE.getFullMethodName());
 
+  private static final Set<String> RECORD_CALLS =
+      Set.of(DataMethods.PRODUCE.getFullMethodName(), DataMethods.FETCH.getFullMethodName());
+
   private final BrokerContext broker;
   private final AccessControl access;
   private final Loop ticker;
@@ -209,9 +212,9 @@ public final class AccessGate {
     GuardedStream<Q, R> stream = new GuardedStream<>(call, permit);
     // A refused reader gets nothing more, and a failed read would keep a member from leaving in
     // order.
-    if (!permit.rule().needs(Permission.PERMISSION_TOPIC_READ)) {
-      identified = identified.withValue(CallRights.KEY, stream::checkRights);
-    }
+    boolean isReader = permit.rule().needs(Permission.PERMISSION_TOPIC_READ);
+    identified =
+        identified.withValue(isReader ? CallRights.READER : CallRights.KEY, stream::checkRights);
     ServerCall.Listener<Q> listener =
         stream.guard(Contexts.interceptCall(identified, stream, headers, next));
     streams.add(stream);
@@ -231,9 +234,9 @@ public final class AccessGate {
             : null;
     Caller caller = mark == null ? Caller.ANONYMOUS : mark.caller();
     Context context = mark == null ? Context.current() : CallContext.current().contextWith(caller);
-    // There is no mark on a broker's own work, or on internal RPCs from versions before 0.5.0.
+    // Versions before 0.5.0 put no mark on internal RPCs.
     CallRights sender =
-        isCheckedBySender && mark != null
+        mark != null && (isCheckedBySender || isForDeadLetters(mark, call))
             ? () -> access.checkSender(mark.revision())
             : Decision::ok;
     RevocableCall<Q, R> revocable = rule == null ? null : new RevocableCall<>(call, broker, rule);
@@ -263,6 +266,14 @@ public final class AccessGate {
                 .check(request);
       }
     };
+  }
+
+  /**
+   * A broker writes and reads dead letters in its own name, after it has checked a client's rights.
+   */
+  private static boolean isForDeadLetters(ForwardedCallers.Mark mark, ServerCall<?, ?> call) {
+    return mark.caller().kind() == Caller.Kind.SYSTEM
+        && RECORD_CALLS.contains(call.getMethodDescriptor().getFullMethodName());
   }
 
   /** Whether the forwarding broker has allowed the call for a reason that this one cannot check. */

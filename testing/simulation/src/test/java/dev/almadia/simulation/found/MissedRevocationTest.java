@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Futures;
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.simulation.cluster.BrokerLimits;
 import dev.almadia.simulation.cluster.ClusterOptions;
@@ -22,13 +23,28 @@ import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.ConsumeRequest;
 import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.GetClusterRequest;
 import dev.almadia.v1.GrantRoleRequest;
+import dev.almadia.v1.GroupServiceGrpc;
+import dev.almadia.v1.ListDeadLettersRequest;
+import dev.almadia.v1.ListGroupsRequest;
+import dev.almadia.v1.ListSchemasRequest;
 import dev.almadia.v1.ListTransactionsRequest;
+import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.QueueConfig;
+import dev.almadia.v1.QueueServiceGrpc;
+import dev.almadia.v1.ReceiveRequest;
+import dev.almadia.v1.RegisterSchemaRequest;
 import dev.almadia.v1.RevokeRoleRequest;
+import dev.almadia.v1.Schema;
+import dev.almadia.v1.SchemaServiceGrpc;
+import dev.almadia.v1.SettleAction;
+import dev.almadia.v1.SettleRequest;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.TransactionServiceGrpc;
@@ -50,15 +66,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * One broker is cut off from the metadata leader only, and misses the revocation of somebody else's
+ * One broker is cut off from the metadata leader only, and misses the revocation of a tenant's
  * role. The third broker confirms it, and is the coordinator.
  */
 @Tag("integration")
 class MissedRevocationTest {
   private static final String TOPIC = "orders";
+  private static final String DEAD = "dead";
   private static final long WAIT_MS = 20_000;
-  private static final Binding OTHER =
-      Binding.newBuilder().setPrincipal("cn:other").setRole(AccessRole.ACCESS_ROLE_VIEWER).build();
+  private static final Binding TENANT =
+      Binding.newBuilder().setPrincipal("cn:tenant").setRole(AccessRole.ACCESS_ROLE_ADMIN).build();
 
   private final SimCluster cluster =
       new SimCluster(
@@ -84,7 +101,7 @@ class MissedRevocationTest {
     call(
         1,
         AccessServiceGrpc.getGrantRoleMethod(),
-        GrantRoleRequest.newBuilder().setBinding(OTHER).build());
+        GrantRoleRequest.newBuilder().setBinding(TENANT).build());
     awaitRest();
     metadataLeader =
         call(1, ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance())
@@ -157,6 +174,185 @@ class MissedRevocationTest {
     assertThat(openTransactions()).isZero();
   }
 
+  @Test
+  void aRevokedWriterGetsNoDeadLetterPastAConfirmedLeader() {
+    createQueue();
+    missRevocation();
+
+    rejectJob();
+    assertThat(deadLetters()).isZero();
+  }
+
+  @Test
+  void aRevokedClientListsNoDeadLettersOfAConfirmedLeader() {
+    createQueue();
+    rejectJob();
+    assertThat(deadLetters()).isOne();
+    takeLeadership(stale, TopicNames.GROUPS);
+    missRevocation();
+
+    var fetch = asTenant(ConsumerServiceGrpc.getFetchMethod(), fetchDead());
+    assertThat(outcome(fetch)).contains("PERMISSION_DENIED");
+    var list =
+        asTenant(
+            QueueServiceGrpc.getListDeadLettersMethod(),
+            ListDeadLettersRequest.newBuilder().setGroup("jobs").build());
+    assertThat(outcome(list)).contains("newer permissions").doesNotContain("secret");
+  }
+
+  @Test
+  void aRefusedTransferStaysRefusedAfterTheCatchUp() {
+    missRevocation();
+
+    var unused =
+        asTenant(
+            ClusterServiceGrpc.getTransferLeadershipMethod(),
+            TransferLeadershipRequest.newBuilder()
+                .setTopic(TopicNames.GROUPS)
+                .setToBrokerId(stale)
+                .build());
+    catchUpSoon();
+    long log = cluster.image().topic(TopicNames.GROUPS).partitions().get(0).raftGroupId();
+    assertThat(cluster.broker(stale).views())
+        .noneMatch(view -> view.groupId() == log && view.leads());
+  }
+
+  @Test
+  void aRefusedJoinStaysRefusedAfterTheCatchUp() {
+    missRevocation();
+
+    var stream = tenant().newCall(ConsumerServiceGrpc.getConsumeMethod(), CallOptions.DEFAULT);
+    stream.start(new ClientCall.Listener<>() {}, new Metadata());
+    stream.request(Integer.MAX_VALUE);
+    stream.sendMessage(
+        ConsumeRequest.newBuilder()
+            .setOpen(ConsumeOpen.newBuilder().setGroup("late").setMemberId("m").addTopics(TOPIC))
+            .build());
+    catchUpSoon();
+    var groups =
+        call(
+            confirmed,
+            GroupServiceGrpc.getListGroupsMethod(),
+            ListGroupsRequest.getDefaultInstance());
+    assertThat(groups.getGroupsList()).isEmpty();
+  }
+
+  @Test
+  void aRefusedSchemaStaysRefusedAfterTheCatchUp() {
+    var register =
+        RegisterSchemaRequest.newBuilder().setSchema(Schema.newBuilder().setText("\"long\""));
+    await(
+        asTenant(
+            SchemaServiceGrpc.getRegisterSchemaMethod(), register.setSubject("early").build()));
+    awaitRest();
+    takeLeadership(confirmed, TopicNames.SCHEMAS);
+    missRevocation();
+
+    var late =
+        asTenant(SchemaServiceGrpc.getRegisterSchemaMethod(), register.setSubject("late").build());
+    catchUpSoon();
+
+    assertThat(
+            call(
+                    confirmed,
+                    SchemaServiceGrpc.getListSchemasMethod(),
+                    ListSchemasRequest.getDefaultInstance())
+                .toString())
+        .contains("\"early\"")
+        .doesNotContain("\"late\"");
+    assertThat(outcome(late)).contains("PERMISSION_DENIED");
+  }
+
+  @Test
+  void aRefusedDeadLetterStaysRefusedAfterTheCatchUp() {
+    createQueue();
+    missRevocation();
+
+    rejectJob();
+    catchUpSoon();
+
+    assertThat(deadLetters()).isZero();
+  }
+
+  private void catchUpSoon() {
+    cluster.runFor(200);
+    cluster.world().network().open(metadataLeader, stale);
+    cluster.world().network().open(stale, metadataLeader);
+    long wanted = cluster.image().access().revision();
+    var broker = cluster.broker(stale).running();
+    assertThat(cluster.runUntil(3_500, () -> broker.access().revision() >= wanted))
+        .as("caught up within the retries")
+        .isTrue();
+    cluster.runFor(3_000);
+  }
+
+  private void createQueue() {
+    call(
+        confirmed,
+        TopicServiceGrpc.getCreateTopicMethod(),
+        CreateTopicRequest.newBuilder()
+            .setTopic(Topic.newBuilder().setTopic(DEAD).setPartitions(1))
+            .build());
+    awaitRest();
+    takeLeadership(confirmed, DEAD);
+    await(
+        asTenant(
+            QueueServiceGrpc.getCreateQueueGroupMethod(),
+            CreateQueueGroupRequest.newBuilder()
+                .setGroup("jobs")
+                .addTopics(TOPIC)
+                .setStart(Position.newBuilder().setOffset(0))
+                .setConfig(QueueConfig.newBuilder().setDeadLetterTopic(DEAD))
+                .build()));
+  }
+
+  private void rejectJob() {
+    var write = ProduceRequest.newBuilder().setTopic(TOPIC).setPartition(0);
+    write
+        .getBatchBuilder()
+        .getRecordsBuilder()
+        .addRecordsBuilder()
+        .setValue(ByteString.copyFromUtf8("secret"));
+    await(asTenant(ProducerServiceGrpc.getProduceMethod(), write.build()));
+    var receive = ReceiveRequest.newBuilder().setGroup("jobs").setTopic(TOPIC).setMaxWaitMs(5_000);
+    var job = await(asTenant(QueueServiceGrpc.getReceiveMethod(), receive.build())).getRecords(0);
+    var settle = SettleRequest.newBuilder().setGroup("jobs").setTopic(TOPIC);
+    settle
+        .addSettlementsBuilder()
+        .setLease(job.getLease())
+        .setAction(SettleAction.SETTLE_ACTION_REJECT);
+    await(asTenant(QueueServiceGrpc.getSettleMethod(), settle.build()));
+  }
+
+  private static FetchRequest fetchDead() {
+    return FetchRequest.newBuilder()
+        .setTopic(DEAD)
+        .setPosition(Position.newBuilder().setOffset(0))
+        .build();
+  }
+
+  /** Counts them after the queue has had time to write them. */
+  private int deadLetters() {
+    cluster.runFor(10_000);
+    return call(confirmed, ConsumerServiceGrpc.getFetchMethod(), fetchDead()).getBatchesCount();
+  }
+
+  private String outcome(Future<?> future) {
+    try {
+      return "OK " + await(future);
+    } catch (RuntimeException e) {
+      return e.toString();
+    }
+  }
+
+  private Channel tenant() {
+    return channel(stale, TENANT.getPrincipal());
+  }
+
+  private <Q, R> Future<R> asTenant(MethodDescriptor<Q, R> method, Q request) {
+    return ClientCalls.futureUnaryCall(tenant().newCall(method, CallOptions.DEFAULT), request);
+  }
+
   private void missRevocation() {
     cluster.world().network().cut(metadataLeader, stale);
     cluster.world().network().cut(stale, metadataLeader);
@@ -164,7 +360,7 @@ class MissedRevocationTest {
         call(
             metadataLeader,
             AccessServiceGrpc.getRevokeRoleMethod(),
-            RevokeRoleRequest.newBuilder().setBinding(OTHER).build());
+            RevokeRoleRequest.newBuilder().setBinding(TENANT).build());
     assertThat(revoked.getUnconfirmedBrokerIdsList()).containsExactly(stale);
   }
 
@@ -196,8 +392,12 @@ class MissedRevocationTest {
   }
 
   private Channel channel(int broker) {
+    return channel(broker, SimCertificates.ADMIN);
+  }
+
+  private Channel channel(int broker, String principal) {
     Metadata certificate = new Metadata();
-    certificate.put(SimCertificates.HEADER, SimCertificates.ADMIN);
+    certificate.put(SimCertificates.HEADER, principal);
     return ClientInterceptors.intercept(
         cluster.channel(cluster.newClient(), broker),
         MetadataUtils.newAttachHeadersInterceptor(certificate));
