@@ -3,6 +3,7 @@ package dev.almadia.broker.backup;
 
 import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.ControlParts;
+import dev.almadia.broker.cluster.MetadataChanges;
 import dev.almadia.broker.cluster.MetadataLeaderCall;
 import dev.almadia.broker.cluster.TopicRestores;
 import dev.almadia.broker.coordinator.GroupCalls;
@@ -111,7 +112,8 @@ public final class ClusterRestore {
       restores.checkOptions();
     }
     return new MetadataLeaderCall<>(parts, TopicServiceGrpc.getRestoreClusterMethod(), RESTORE_MS)
-        .start(call, request, Forwarder.Effect.READ, () -> run(request, call.context()));
+        .start(call, request, Forwarder.Effect.READ, () -> run(request, call.context()))
+        .thenCompose(answer -> new MetadataChanges(parts).whenCaughtUp(answer, call));
   }
 
   private CompletableFuture<RestoreClusterResponse> run(
