@@ -174,11 +174,12 @@ final class DeadLetters {
         // The batches are checked off the shard's thread.
         .thenComposeAsync(
             request -> {
+              CallRights eachTry =
+                  broker.access().follow(Caller.SYSTEM, () -> rights.checkDeadLetter(queue));
               // The right may have gone during the read and the step.
               rights.checkDeadLetter(queue).require();
-              Context eachTry =
-                  Context.ROOT.withValue(CallRights.KEY, () -> rights.checkDeadLetter(queue));
-              return transactions.produceAtomic(request.value(), CALL.in(eachTry));
+              return transactions.produceAtomic(
+                  request.value(), CALL.in(Context.ROOT.withValue(CallRights.KEY, eachTry)));
             },
             broker.timers())
         .exceptionallyCompose(

@@ -5,6 +5,7 @@ import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -86,7 +87,12 @@ final class GroupCommandSender {
               change.command(), change.wanted(), change.done(), change.mayBeDone() || !isCertain);
       Async.schedule(broker, () -> change(next), PAUSE_MS / 2 + broker.random(PAUSE_MS));
     } else {
-      change.done().completeExceptionally(new BrokerException(error));
+      // A final refusal, as after a revocation, says nothing about an earlier attempt.
+      boolean isInDoubt = change.mayBeDone() && !Retryable.isForRepeatable(error);
+      change
+          .done()
+          .completeExceptionally(
+              new BrokerException(isInDoubt ? error.with(Failures.OUTCOME, "UNKNOWN") : error));
     }
   }
 

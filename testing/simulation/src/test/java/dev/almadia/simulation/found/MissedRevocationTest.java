@@ -29,6 +29,7 @@ import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.GetClusterRequest;
 import dev.almadia.v1.GrantRoleRequest;
 import dev.almadia.v1.GroupServiceGrpc;
+import dev.almadia.v1.ImportSchemasRequest;
 import dev.almadia.v1.ListDeadLettersRequest;
 import dev.almadia.v1.ListGroupsRequest;
 import dev.almadia.v1.ListSchemasRequest;
@@ -239,17 +240,10 @@ class MissedRevocationTest {
 
   @Test
   void aRefusedSchemaStaysRefusedAfterTheCatchUp() {
-    var register =
-        RegisterSchemaRequest.newBuilder().setSchema(Schema.newBuilder().setText("\"long\""));
-    await(
-        asTenant(
-            SchemaServiceGrpc.getRegisterSchemaMethod(), register.setSubject("early").build()));
-    awaitRest();
-    takeLeadership(confirmed, TopicNames.SCHEMAS);
+    createRegistry();
     missRevocation();
 
-    var late =
-        asTenant(SchemaServiceGrpc.getRegisterSchemaMethod(), register.setSubject("late").build());
+    var late = asTenant(SchemaServiceGrpc.getRegisterSchemaMethod(), registration("late"));
     catchUpSoon();
 
     assertThat(
@@ -272,6 +266,40 @@ class MissedRevocationTest {
     catchUpSoon();
 
     assertThat(deadLetters()).isZero();
+  }
+
+  @Test
+  void aRefusedImportHoldsUpNoOtherSchemaChange() {
+    createRegistry();
+    missRevocation();
+    var request = ImportSchemasRequest.newBuilder();
+    request
+        .addVersionsBuilder()
+        .setSubject("late")
+        .setVersion(1)
+        .getSchemaBuilder()
+        .setId(7)
+        .setText("\"int\"");
+
+    var late = asTenant(SchemaServiceGrpc.getImportSchemasMethod(), request.build());
+    catchUpSoon();
+
+    var next = call(stale, SchemaServiceGrpc.getRegisterSchemaMethod(), registration("next"));
+    assertThat(next.getVersion().getVersion()).isOne();
+    assertThat(outcome(late)).doesNotStartWith("OK").contains(TENANT.getPrincipal());
+  }
+
+  private void createRegistry() {
+    call(stale, SchemaServiceGrpc.getRegisterSchemaMethod(), registration("early"));
+    awaitRest();
+    takeLeadership(confirmed, TopicNames.SCHEMAS);
+  }
+
+  private static RegisterSchemaRequest registration(String subject) {
+    return RegisterSchemaRequest.newBuilder()
+        .setSubject(subject)
+        .setSchema(Schema.newBuilder().setText("\"long\""))
+        .build();
   }
 
   private void catchUpSoon() {
