@@ -87,13 +87,13 @@ public final class SchemaLog implements MetadataListener, AutoCloseable {
    */
   public <T> CompletableFuture<T> change(
       Function<Registry, CompletableFuture<Change<T>>> decide, @Nullable Deadline deadline) {
-    return writer.change(CallContext.detached(Caller.SYSTEM, Context.ROOT), decide, deadline);
+    return writer.change(Caller.SYSTEM.principal(), Context.ROOT, decide, deadline);
   }
 
   /** Makes a client's change. Principals take turns. */
   <T> CompletableFuture<T> change(
       CallContext call, Function<Registry, CompletableFuture<Change<T>>> decide) {
-    return writer.change(call, decide, call.deadline());
+    return writer.change(call.caller().principal(), call.context(), decide, call.deadline());
   }
 
   /** The setting {@code schema-memory-bytes}. */

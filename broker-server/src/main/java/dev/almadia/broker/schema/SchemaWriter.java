@@ -19,7 +19,6 @@ import dev.almadia.broker.schema.core.LogState;
 import dev.almadia.broker.schema.core.Registry;
 import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.core.Hop;
-import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.AppendSchemaLogRequest;
 import dev.almadia.internal.v1.StoredMark;
@@ -83,11 +82,11 @@ final class SchemaWriter {
 
   /** As {@link SchemaLog#change}. */
   <T> CompletableFuture<T> change(
-      CallContext call,
+      String principal,
+      Context call,
       Function<Registry, CompletableFuture<Change<T>>> decide,
       @Nullable Deadline deadline) {
-    String principal = call.caller().principal();
-    Attempts<T> change = new Attempts<>(call.context(), decide, deadline);
+    Attempts<T> change = new Attempts<>(call, decide, deadline);
     synchronized (this) {
       int held = principal.isEmpty() ? 0 : waiting.get(principal).size();
       if (!FairShares.admits(WAITING_MAX, waiting.size(), held, 1)) {
