@@ -14,6 +14,7 @@ const queueSteps = require('./queue-steps');
 const recordSteps = require('./record-steps');
 const schemaSteps = require('./schema-steps');
 const searchSteps = require('./search-steps');
+const typingSteps = require('./typing-steps');
 const unitSteps = require('./unit-steps');
 const { runSteps } = require('./user');
 
@@ -53,7 +54,8 @@ async function worksByKeyboard(user) {
   await keyboard.press('?');
   await user.sees('Keyboard shortcuts');
   await user.dismiss();
-  await keyboard.type('gs');
+  // The second key must follow soon, so it does not wait until the page has handled the first.
+  await Promise.all([keyboard.press('g'), keyboard.press('s')]);
   await user.sees('Broker settings');
   await keyboard.type('/http');
   await user.page.waitForURL(/filter=http$/);
@@ -182,6 +184,7 @@ proxy.listen(0, '127.0.0.1', async () => {
   const steps = [
     ...recordSteps,
     worksByKeyboard,
+    ...typingSteps,
     callsTheApi,
     offersNoChangesIfReadOnly,
     ...queueSteps,

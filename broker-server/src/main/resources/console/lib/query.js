@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Hooks that load data for as long as a component is shown.
 
-import { useEffect, useState } from '../vendor/hooks.js';
+import { useLayoutEffect, useState } from '../vendor/hooks.js';
 import { ApiError, asError, call } from './api.js';
 import { shared, tabVisible } from './state.js';
 
@@ -19,7 +19,7 @@ export const refreshAll = () => generation.set(generation.get() + 1);
  * @param {unknown[]} inputs
  */
 export function useTask(task, inputs) {
-  useEffect(() => {
+  useLayoutEffect(() => {
     const controller = new AbortController();
     if (tabVisible.get()) task(controller.signal).catch(reportError);
     return () => controller.abort();

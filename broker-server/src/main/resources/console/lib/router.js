@@ -18,6 +18,8 @@ function parse() {
 export const address = shared(parse());
 addEventListener('hashchange', () => address.set(parse()));
 
+export const currentPath = () => hrefOf(parse().segments);
+
 /** @param {string} name */
 export const param = (name) => address.get().params.get(name) ?? '';
 

@@ -5,7 +5,7 @@ import { div, span } from '../lib/dom.js';
 import { formatBytes, formatTime, plural } from '../lib/format.js';
 import { param, setParams } from '../lib/router.js';
 import { actionButton } from '../ui/controls.js';
-import { useEffect, useRef, useState } from '../vendor/hooks.js';
+import { useLayoutEffect, useRef, useState } from '../vendor/hooks.js';
 import { ROWS_MAX } from './reader.js';
 import { drawPreview, notDecoded, rowId } from './rows.js';
 
@@ -72,7 +72,7 @@ function useHeldRows(reader, inUse) {
   const [held, setHeld] = useState(/** @type {{rows: Row[], matched: number} | undefined} */ (undefined));
   const shown = held ?? { rows: reader.rows, matched: reader.matched };
   const release = () => setHeld(undefined);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!inUse) release();
   }, [inUse]);
   return { rows: shown.rows, unseen: reader.matched - shown.matched, hold: () => setHeld(reader.live ? shown : undefined), release };

@@ -250,7 +250,9 @@ function SubjectScreen({ subject }) {
         about: [topic && ['Topic ', linkTo('topics', topic), about && ' · '], about],
       },
       button,
-      query.data && orderButton('Register version', () => registerSchema(subject, schemaQuery.data || undefined), 'primary'),
+      query.data &&
+        (!shown || schemaQuery.data || schemaQuery.error) &&
+        orderButton('Register version', () => registerSchema(subject, schemaQuery.data || undefined), 'primary'),
     ),
     whenLoaded(query, () =>
       versions.length === 0

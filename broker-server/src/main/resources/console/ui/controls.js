@@ -4,8 +4,8 @@
 import { delay } from '../lib/api.js';
 import { button, code, div, input, label, option, select, small, span, textarea } from '../lib/dom.js';
 import { fromTimeInput, toTimeInput } from '../lib/format.js';
-import { param, setParams } from '../lib/router.js';
-import { useEffect, useId, useState } from '../vendor/hooks.js';
+import { currentPath, param, setParams } from '../lib/router.js';
+import { useId, useLayoutEffect, useState } from '../vendor/hooks.js';
 import { h } from '../vendor/preact.js';
 import { icon } from './icons.js';
 import { muted } from './layout.js';
@@ -77,18 +77,19 @@ export function ParamField(field) {
   const [draft, setDraft] = useState(/** @type {string | undefined} */ (undefined));
   const stored = param(field.name);
   const isTime = field.type === 'time';
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (draft === undefined) return undefined;
-    const timer = setTimeout(
-      () => {
-        setParams({ [field.name]: isTime ? fromTimeInput(draft) : draft, page: '', record: '' });
-        setDraft(undefined);
-      },
-      field.choices ? 0 : TYPING_PAUSE_MS,
-    );
+    const path = currentPath();
+    const apply = () => {
+      // The browser may have gone to another screen, which is not drawn yet.
+      if (path === currentPath()) setParams({ [field.name]: isTime ? fromTimeInput(draft) : draft, page: '', record: '' });
+      setDraft(undefined);
+    };
+    const timer = setTimeout(apply, field.choices ? 0 : TYPING_PAUSE_MS);
     return () => clearTimeout(timer);
   }, [draft]);
-  return h(FormField, { field, value: draft ?? (isTime && stored ? toTimeInput(Date.parse(stored)) : stored), onChange: setDraft });
+  const value = draft ?? (isTime && stored ? toTimeInput(Date.parse(stored)) : stored);
+  return h(FormField, { field, value, onChange: setDraft });
 }
 
 /** @param {string} title */
