@@ -33,8 +33,11 @@ public final class HealthService {
     refresh();
   }
 
-  /** Looks again whether the broker is ready. */
-  public void refresh() {
+  /**
+   * Looks again whether the broker is ready. The lock keeps an older result from replacing a newer
+   * one.
+   */
+  public synchronized void refresh() {
     ServingStatus status =
         isReady.getAsBoolean() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     statuses.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status);
