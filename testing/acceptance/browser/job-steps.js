@@ -66,7 +66,7 @@ async function deleteQueue({ group, topic }) {
 async function tellsQueuesInTroubleApart(user) {
   await createTopic(DEAD_TOPIC);
   await createQueue(FAILING, 8, { deadLetterTopic: DEAD_TOPIC, maxDeliveries: 2, backoffMinMs: HOUR_MS });
-  await createQueue(HUNG, 1, { leaseMs: 2000 });
+  await createQueue(HUNG, 1, { leaseMs: 5000 });
   await createQueue(UNSERVED, 60);
   const jobs = await lease(FAILING, 8);
   await settle(FAILING, jobs.slice(0, 4), 'REJECT', { reason: 'ValueError: the customer has no address' });

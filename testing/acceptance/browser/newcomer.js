@@ -25,6 +25,7 @@ async function watchesSearchesProducesAndSeesAnElection(user) {
   await user.sees('"A-10001"', user.detail);
 
   await user.fill({ Search: 'hello' });
+  await user.detail.waitFor({ state: 'detached' });
   await user.click('Produce');
   await user.order({ Key: 'me', Value: 'hello' }, 'a value of 5 B to the partition of its key');
   await user.sees(/Stored at \d+\/\d+/);

@@ -103,6 +103,7 @@ async function managesAPartition(user) {
   await user.click('Verify');
   await user.plan({}, 'All replicas are identical');
   await user.dismiss();
+  for (const role of [/^#\d leader$/, /^#\d follower$/]) await user.sees(role, user.row('payments/0'));
   await user.click('Leader');
   await user.order({}, 'hands over');
   await user.sees(/Broker \d leads payments/);

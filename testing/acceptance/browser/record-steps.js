@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
-const { base64, call, createTopic, produce, shell } = require('./broker');
+const { base64, call, createTopic, produce, shell, until } = require('./broker');
 
 /** @typedef {import('./user').Step} Step */
 
@@ -163,7 +163,8 @@ async function sortsTopicsAndAddsPartitions(user) {
   await user.click('Add partitions');
   await user.order({ 'Partitions in all': '37' }, 'Adds 36 partitions');
   await user.sees('typed/36');
-  assert.deepEqual(await user.row('typed/0').locator('[data-title$=offset]').allInnerTexts(), ['0', '3']);
+  const offsets = user.row('typed/0').locator('[data-title$=offset]');
+  await until('typed/0 has the offsets 0 and 3', async () => (await offsets.allInnerTexts()).join() === '0,3');
   await user.click('Partition', user.main.locator('thead'));
   await user.sees('typed/36', user.main.locator('tbody tr').first());
   await user.click('Records', user.main.locator('thead'));

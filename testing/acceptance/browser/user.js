@@ -46,8 +46,16 @@ class User {
   }
 
   /** @param {string} route */
-  open(route) {
-    return this.page.goto(`${this.base}/#/${route}`);
+  async open(route) {
+    await this.page.goto(`${this.base}/#/${route}`);
+    await this.#followAddress();
+  }
+
+  /** The console draws a screen at hashchange, after the navigation has ended. HTML puts a later toggle event into the same queue. */
+  #followAddress() {
+    return this.page.waitForFunction(
+      () => new Promise((ontoggle) => Object.assign(document.createElement('details'), { ontoggle, open: true })),
+    );
   }
 
   /**
@@ -62,12 +70,13 @@ class User {
    * @param {string | RegExp} name of a button or link
    * @param {Page | Locator} scope
    */
-  click(name, scope = this.page) {
-    return scope
+  async click(name, scope = this.page) {
+    await scope
       .getByRole('button', { name, exact: true })
       .or(scope.getByRole('link', { name, exact: true }))
       .first()
       .click();
+    await this.#followAddress();
   }
 
   /** @param {string} text */

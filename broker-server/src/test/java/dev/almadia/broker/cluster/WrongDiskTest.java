@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import static dev.almadia.broker.Waits.await;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitEqual;
 import static dev.almadia.broker.server.BrokerClusterTest.awaitHealthy;
 import static dev.almadia.broker.server.BrokerClusterTest.fetch;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.server.Broker;

@@ -37,7 +37,7 @@ class TransactionFailoverTest {
           commitOf(tx, first.stage(tx, "safe", 0, "a"), first.stage(tx, "single", 0, "b"));
       ByteString open = first.begin(options().setTimeoutMs(600_000));
       ByteString staged = first.stage(open, "safe", 0, "c");
-      int down = BrokerClusterTest.partition(first.channel(), "single", 0).getLeaderBrokerId();
+      int down = BrokerClusterTest.leaderOf(first.channel(), "single");
       cluster.kill(down);
       cluster.awaitSettled();
 

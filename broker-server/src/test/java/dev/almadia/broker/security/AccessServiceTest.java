@@ -128,7 +128,7 @@ class AccessServiceTest {
     }
     int changed = 0;
     for (Future<GrantRoleResponse> call : calls) {
-      changed += call.get().getChanged() ? 1 : 0;
+      changed += cluster.confirmed(call.get()).getChanged() ? 1 : 0;
     }
 
     assertThat(changed).isEqualTo(15);

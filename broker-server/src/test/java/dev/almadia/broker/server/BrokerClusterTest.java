@@ -75,7 +75,7 @@ public class BrokerClusterTest {
         written.add("a" + i);
         assertThat(produce(cluster.channel(1), "orders", 0, "a" + i)).isEqualTo(i);
       }
-      int leader = partition(cluster.channel(1), "orders", 0).getLeaderBrokerId();
+      int leader = leaderOf(cluster.channel(1), "orders");
       int other = leader == 1 ? 2 : 1;
 
       cluster.kill(leader);
@@ -215,6 +215,11 @@ public class BrokerClusterTest {
         .getPartition(
             GetPartitionRequest.newBuilder().setTopic(topic).setPartition(partition).build())
         .getPartition();
+  }
+
+  /** The leader of partition 0. None is shown during an election, or if its report is late. */
+  public static int leaderOf(Channel channel, String topic) {
+    return await().until(() -> partition(channel, topic, 0).getLeaderBrokerId(), id -> id != 0);
   }
 
   public static List<Partition> partitions(Channel channel, String topic) {

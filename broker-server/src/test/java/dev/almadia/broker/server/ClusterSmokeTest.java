@@ -4,7 +4,7 @@ package dev.almadia.broker.server;
 import static dev.almadia.broker.server.BrokerClusterTest.commit;
 import static dev.almadia.broker.server.BrokerClusterTest.committed;
 import static dev.almadia.broker.server.BrokerClusterTest.fetch;
-import static dev.almadia.broker.server.BrokerClusterTest.partition;
+import static dev.almadia.broker.server.BrokerClusterTest.leaderOf;
 import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,7 +24,7 @@ class ClusterSmokeTest {
       assertThat(produce(cluster.channel(1), "orders", 0, "before")).isZero();
       commit(cluster.channel(1), "orders", 1);
 
-      cluster.kill(partition(cluster.channel(1), "orders", 0).getLeaderBrokerId());
+      cluster.kill(leaderOf(cluster.channel(1), "orders"));
       cluster.awaitSettled();
 
       Channel survivor = cluster.channel(cluster.running().get(0));

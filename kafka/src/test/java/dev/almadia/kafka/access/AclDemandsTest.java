@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.access;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.metadata.core.access.AclOp;
@@ -62,7 +63,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -289,7 +289,7 @@ class AclDemandsTest {
           RawClient denied = user(true, true, acls.subList(0, 1))) {
         for (Row row : rows().stream().filter(one -> one.needs().equals(needs)).toList()) {
           // A group's coordinator may still be starting.
-          Awaitility.await()
+          await()
               .untilAsserted(
                   () ->
                       assertThat(allowed.call(row.request()).toString())
@@ -313,7 +313,7 @@ class AclDemandsTest {
     try (RawClient denied = user(true, true, List.of("TOPIC DESCRIBE"))) {
       assertThat(denied.call(deleteAbsent()).toString()).contains("errorCode=29");
       // The group's coordinator may still be starting.
-      Awaitility.await()
+      await()
           .untilAsserted(
               () -> assertThat(denied.call(subscribe).toString()).contains("errorCode=29"));
     }

@@ -181,6 +181,7 @@ class AdminClientTest {
 
   /** The admin client may list moves on one broker, and describe a topic on another. */
   private static void awaitEndOfMoves() {
+    cluster.brokers().awaitSettled();
     await().until(() -> moves().isEmpty());
     cluster.brokers().awaitSettled();
   }
@@ -235,6 +236,7 @@ class AdminClientTest {
     var second = new TopicPartition("stuck", 1);
     var target = Optional.of(new NewPartitionReassignment(List.of(3)));
     admin.alterPartitionReassignments(Map.of(first, target, second, target)).all().get();
+    cluster.brokers().awaitSettled();
     assertThat(moves().get(first))
         .extracting(
             PartitionReassignment::replicas,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.admin;
 
+import static dev.almadia.broker.Waits.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.almadia.broker.server.FrozenMetadata;
 import dev.almadia.broker.server.TestCluster;

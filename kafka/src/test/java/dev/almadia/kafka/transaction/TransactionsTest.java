@@ -165,7 +165,7 @@ class TransactionsTest {
   void aTransactionThatTimesOutCannotBeCommitted() throws Exception {
     cluster.brokers().createTopic("late", 1);
     KafkaProducer<String, String> producer =
-        clients.producer("transactional.id", "late", "transaction.timeout.ms", 2_000);
+        clients.producer("transactional.id", "late", "transaction.timeout.ms", 10_000);
     producer.initTransactions();
     begin(producer, "late", "late");
     await().until(() -> fetch("late", 0).getHighWatermark() == 2);

@@ -283,7 +283,7 @@ class CompressionTest {
     assertThat(topic("rule").getConfig().getCompression())
         .isEqualTo(TopicCompression.TOPIC_COMPRESSION_ZSTD);
     assertThat(topic("rule").getConfig().getMaxBatchBytes()).isEqualTo(1 << 20);
-    int leader = BrokerClusterTest.partition(channel(1), "rule", 0).getLeaderBrokerId();
+    int leader = BrokerClusterTest.leaderOf(channel(1), "rule");
     assertThat(reason(leader, "rule", plain("x")))
         .isEqualTo("FAILED_PRECONDITION CODEC_NOT_ALLOWED");
     assertThat(reason(leader, "rule", compressed(Codec.CODEC_LZ4, records(0, 1))))

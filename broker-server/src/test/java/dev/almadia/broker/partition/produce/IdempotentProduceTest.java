@@ -95,8 +95,7 @@ class IdempotentProduceTest {
   }
 
   private static int leader(TestCluster cluster) {
-    return BrokerClusterTest.partition(cluster.channel(cluster.running().get(0)), "orders", 0)
-        .getLeaderBrokerId();
+    return BrokerClusterTest.leaderOf(cluster.channel(cluster.running().get(0)), "orders");
   }
 
   @Test

@@ -119,7 +119,7 @@ class NumberedRecordIdTest {
     produce(1, numbered("failover", "p", 2, plain("a", "-x")));
     produce(1, numbered("failover", "p", 4, plain("a")));
 
-    int leader = BrokerClusterTest.partition(cluster.channel(1), "failover", 0).getLeaderBrokerId();
+    int leader = BrokerClusterTest.leaderOf(cluster.channel(1), "failover");
     cluster.kill(leader);
     cluster.start(leader);
     cluster.awaitReady();

@@ -168,8 +168,7 @@ class OpenProducerTest {
       produce(cluster, 1, 0, 1, 1);
       assertThat(open(cluster, 1, "p").getPositions(0).getLastSequence()).isEqualTo(1);
 
-      cluster.kill(
-          BrokerClusterTest.partition(cluster.channel(1), "orders", 0).getLeaderBrokerId());
+      cluster.kill(BrokerClusterTest.leaderOf(cluster.channel(1), "orders"));
       cluster.awaitSettled();
       int left = cluster.running().get(0);
       refused(ErrorReason.ERROR_REASON_PRODUCER_FENCED, () -> produce(cluster, left, 0, 1, 2));

@@ -175,8 +175,7 @@ class RecordIdTest {
   }
 
   private static int leader(TestCluster cluster, String topic) {
-    return BrokerClusterTest.partition(cluster.channel(cluster.running().get(0)), topic, 0)
-        .getLeaderBrokerId();
+    return BrokerClusterTest.leaderOf(cluster.channel(cluster.running().get(0)), topic);
   }
 
   @Test

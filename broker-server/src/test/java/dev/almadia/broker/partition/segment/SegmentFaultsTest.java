@@ -164,8 +164,7 @@ class SegmentFaultsTest {
   void aDamagedFileIsCopiedAgainFromAnotherReplica() throws Exception {
     startWithTwoValues(3);
     assertThat(compact()).isEqualTo(1);
-    Path file =
-        segmentOf(BrokerClusterTest.partition(cluster.channel(1), TOPIC, 0).getLeaderBrokerId());
+    Path file = segmentOf(BrokerClusterTest.leaderOf(cluster.channel(1), TOPIC));
     byte[] intact = Files.readAllBytes(file);
     byte[] damaged = intact.clone();
     damaged[30] ^= 1;
@@ -184,8 +183,7 @@ class SegmentFaultsTest {
     cluster.createTopic("unread", 1);
     String value = "a value that nobody reads";
     long unused = BrokerClusterTest.produce(cluster.channel(1), "unread", 0, value);
-    int follower =
-        BrokerClusterTest.partition(cluster.channel(1), "unread", 0).getLeaderBrokerId() % 3 + 1;
+    int follower = BrokerClusterTest.leaderOf(cluster.channel(1), "unread") % 3 + 1;
     Path segment = segmentOf(follower);
     byte[] intact = Files.readAllBytes(segment);
 
@@ -197,8 +195,8 @@ class SegmentFaultsTest {
     await().until(() -> Files.notExists(table) && tableWith(follower, value) != null);
     MeterRegistry meters = cluster.runningBroker(follower).meters();
     assertThat(meters.get("almadia.scrub.damages").counter().count()).isEqualTo(2);
-    assertThat(meters.get("almadia.scrub.completed.timestamp.seconds").gauge().value())
-        .isPositive();
+    await()
+        .until(() -> meters.get("almadia.scrub.completed.timestamp.seconds").gauge().value() > 0);
   }
 
   private static void flip(Path file, long at) throws IOException {
