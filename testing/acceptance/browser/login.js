@@ -90,7 +90,9 @@ async function aQueueSaysWhichRightIsMissing(user) {
   await logIn(user, settings.tokens.worker, 'queues/mailer');
   await user.sees('To release a job or make it dead, you need the owner role');
   await user.click('Dead letters');
-  await user.sees('almadia access grant key:worker reader --topic salaries');
+  await user.sees('almadia access grant key:worker reader --topic DEAD_LETTER_TOPIC');
+  await user.click('Settings', user.main);
+  await user.sees('kept in a topic that you may not see');
   await logIn(user, settings.tokens.viewer, 'queues/mailer');
   await user.sees('You may not see these jobs');
   await user.click('Queues');

@@ -20,6 +20,16 @@ import { badge, card, emptyState, facts, figures, inRow, linkTo, muted, notice, 
 import { whenLoaded } from '../ui/problems.js';
 import { dataTable, PAGE_SIZE, paged, pager } from '../ui/table.js';
 import { h } from '../vendor/preact.js';
+
+/** The broker sends this in place of a dead-letter topic that the caller may not describe. */
+const HIDDEN_TOPIC = '(hidden)';
+
+/** @param {Api.QueueConfig} config */
+function deadLetterSetting({ deadLetterTopic: topic }) {
+  if (!topic) return 'discarded';
+  return topic === HIDDEN_TOPIC ? 'kept in a topic that you may not see' : linkTo('topics', topic);
+}
+
 import { missingRole } from './account.js';
 
 /** @typedef {import('../queues/trouble.js').Queue} Queue */
@@ -127,7 +137,7 @@ const configFacts = (config) =>
     Lease: formatDuration(config.leaseMs),
     'Max deliveries': config.maxDeliveries || 'unlimited',
     'Back-off': `${formatDuration(config.backoffMinMs)} to ${formatDuration(config.backoffMaxMs)}`,
-    'Dead letters': config.deadLetterTopic ? linkTo('topics', config.deadLetterTopic) : 'discarded',
+    'Dead letters': deadLetterSetting(config),
     'Max open': formatCount(config.maxOpen),
     'Key order': config.keyOrder ? 'on' : 'off',
     Scheduled: config.scheduled ? 'on' : 'off',
@@ -143,6 +153,8 @@ function jobsTab(queue) {
 function deadLettersTab(queues) {
   const topic = queues[0].config.deadLetterTopic;
   if (!topic) return noDeadLetterTopic(queues);
+  if (topic === HIDDEN_TOPIC)
+    return missingRole('You may not read the dead-letter topic, or see its name', 'TOPIC_READ', 'DEAD_LETTER_TOPIC');
   return may('TOPIC_READ', topic) ? h(DeadLettersTab, { queues }) : missingRole('You may not read these dead letters', 'TOPIC_READ', topic);
 }
 
