@@ -80,6 +80,20 @@
               </oldVersion>
             </configuration>
           </execution>
+          <execution>
+            <id>released-0.5.0</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>cmp</goal>
+            </goals>
+            <configuration>
+              <oldVersion>
+                <file>
+                  <path>${project.basedir}/../../testing/compat/0.5.0/testkit.jar</path>
+                </file>
+              </oldVersion>
+            </configuration>
+          </execution>
         </executions>
         <configuration>
           <newVersion>

@@ -24,14 +24,15 @@ from typing import Any, Iterator
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "acceptance"))
 
 from cluster import TOP, Failed, demand, use_quick_compiler, wait_until  # noqa: E402
-from fill import fill, large, record_of  # noqa: E402
+from fill import fill  # noqa: E402
 from filled import (copy_backup, demand_cluster_restorable, demand_filled, demand_mirror_works, demand_queues_work,  # noqa: E402
                     demand_restorable, demand_schemas_work)
 from releases import RELEASES  # noqa: E402
 from stored_cluster import Kind, StoredCluster  # noqa: E402
+from writes import large, record_of  # noqa: E402
 
-# The archives that `make` writes. Only "cluster" has every feature.
-KINDS = {"cluster": Kind(brokers=3, format=9, secured=True, repaired=2, has_mirror=True), "open": Kind(1, 9, False, repaired=1)}
+# The archives that `make` writes. Only "cluster" has every feature. ReleasedLogs takes the logs of its first broker.
+KINDS = {"cluster": Kind(brokers=3, format=9, secured=True, repaired=1, has_mirror=True), "open": Kind(1, 9, False, repaired=1)}
 # An archive names its kind in expected.json, except that of 0.1.0.
 KIND_OF_FIRST_RELEASE = Kind(3, 5, False)
 # Protobuf's JSON leaves these out. The archive of 0.1.0 has them.
@@ -143,7 +144,7 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
             demand_restorable(cluster, found)
             demand_queues_work(cluster, held["lease"])
         if "documents" in held:
-            demand_schemas_work(cluster, found, held["documents"])
+            demand_schemas_work(cluster, found, held)
         if kind.has_mirror:
             # The source was down so far, so all that the mirror has shown came from the archive.
             with cluster.running_source() as source:

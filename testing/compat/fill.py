@@ -1,18 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """What data.py has a release store. A new feature that stores something gets a step here before its release."""
 
-import base64
-import json
-import shutil
-import subprocess
 import time
 from typing import Any
 
-from bad_disks import damage_journal
-from cluster import ALMADIA, demand, wait_until
+from cluster import demand, wait_until
+from fill_damage import damage_and_repair, fill_given_up, fill_lost_disk, fill_lost_in_segment
+from fill_mirror import fill_mirror
+from fill_schemas import DOCUMENTS, MESSAGES, fill_schemas
 from json_api import JsonApi, batch_of
 from kafka_cluster import run_kcat
 from stored_cluster import StoredCluster
+from writes import CENTURY_MS, OPEN_TIMEOUT_MS, configure, create, create_on, kafka_transaction, large, produce, record_of, upload, write
 
 # A topic for each setting that changes what is stored.
 TOPICS = {
@@ -25,70 +24,10 @@ TOPICS = {
     "deleted": (),
     "long-name".ljust(249, "e"): (),
 }
-LARGE_BYTES = 100_000
-# The archive is opened long after this deadline. `make` waits for it.
-OPEN_TIMEOUT_MS = 60_000
-# The longest age that a topic's settings take, and a time that no check will see.
-CENTURY_MS = 100 * 365 * 86_400_000
+# No check will see this time.
 YEAR_2200_MS = 7_258_118_400_000
 # The leader trims the metadata's log when it has 1,000 entries.
 METADATA_COMMANDS = 1_050
-# For each format: the topic's check, the name of a reference, the schema that it names, and the topic's schema.
-SCHEMAS = {
-    "avro": ("CONTENT", "Money", '{"type":"record","name":"Money","fields":[{"name":"cents","type":"int"}]}',
-             '{"type":"record","name":"Order","fields":[{"name":"item","type":"string"},{"name":"price","type":"Money"}]}'),
-    "protobuf": ("ID", "money.proto", 'syntax = "proto3"; message Money { int32 cents = 1; }',
-                 'syntax = "proto3"; import "money.proto"; message Order { string item = 1; Money price = 2; }'),
-    "json": ("PLAIN", "money.json", '{"type":"object","properties":{"cents":{"type":"integer"}}}',
-             '{"type":"object","properties":{"item":{"type":"string"},"price":{"$ref":"money.json"}}}'),
-}
-DOCUMENT = {"item": "café", "price": {"cents": 250}}
-IMPORTED_ID = 100
-SKIPPED_OFFSETS = 1_000
-# The exit code of a repair that has lost records.
-PARTLY_DONE = 7
-
-
-def create(cluster: StoredCluster, topic: str, *flags: str) -> None:
-    """The topic keeps its records for ever, because the archive grows old."""
-    if flags:
-        cluster.cli("topics", "create", topic, "--config", "retention.time=forever", *flags)
-    else:
-        cluster.api().call("TopicService/CreateTopic", topic={"topic": topic, "partitions": 1, "config": {"retentionTimeMs": -1}})
-
-
-def create_on(api: JsonApi, topic: str, broker: int) -> None:
-    api.call("TopicService/CreateTopic", assignments=[{"brokerIds": [broker]}],
-             topic={"topic": topic, "partitions": 1, "replicationFactor": 1, "config": {"retentionTimeMs": -1}})
-
-
-def produce(cluster: StoredCluster, topic: str, count: int, *flags: str, name: str | None = None) -> None:
-    name, path = name or topic, cluster.directory / "records.jsonl"
-    path.write_text("".join(json.dumps({"key": f"{name}-{n % 7}", "value": f"{name} {n} äöü " + "x" * (n % 50),
-                                        "headers": {"n": str(n), "source": "made"}, "timestamp": 1_700_000_000_000 + n * 1000}) + "\n"
-                            for n in range(count)), encoding="utf-8")
-    cluster.cli("produce", topic, "--from-json", "--file", str(path), "--batch-bytes", "2KiB", *flags)
-
-
-def record_of(key: str, value: str | None, headers: dict[str, str] | None = None) -> dict[str, object]:
-    def encoded(text: str) -> str:
-        return base64.b64encode(text.encode()).decode()
-
-    return {"key": encoded(key), "value": value and encoded(value),
-            "headers": [{"key": name, "value": encoded(text)} for name, text in (headers or {}).items()]}
-
-
-def write(api: JsonApi, topic: str, *records: dict[str, object]) -> None:
-    api.call("ProducerService/Produce", topic=topic, partition=0, batch={"records": {"records": records}})
-
-
-def configure(api: JsonApi, topic: str, **config: object) -> None:
-    api.call("TopicService/UpdateTopic", topic={"topic": topic, "config": config}, updateMask=",".join(f"config.{key}" for key in config))
-
-
-def large(name: str) -> str:
-    """The value goes into a payload file, and packs well in the archive."""
-    return (f"{name} " * LARGE_BYTES)[:LARGE_BYTES]
 
 
 def write_large(api: JsonApi, numbers: range) -> None:
@@ -207,45 +146,6 @@ def fill_compacted(cluster: StoredCluster) -> None:
     write(api, "table", record_of("often", "newer"), record_of("often", "newest"))
 
 
-def kafka_transaction(cluster: StoredCluster, outcome: str, topics: list[str], offset: int) -> None:
-    """Writes the outcome to the topics, and an offset of the group kafka-pipeline. It is committed, aborted or open."""
-    # Only a recording needs this package.
-    from confluent_kafka import Consumer, Producer, TopicPartition
-
-    settings = {"bootstrap.servers": cluster.bootstrap(), **dict(flag[2:].split("=") for flag in cluster.kcat_flags())}
-    producer = Producer({**settings, "transactional.id": f"kafka-{outcome}", "transaction.timeout.ms": OPEN_TIMEOUT_MS})
-    consumer = Consumer({**settings, "group.id": "kafka-pipeline"})
-    producer.init_transactions()
-    producer.begin_transaction()
-    for topic in topics:
-        producer.produce(topic, key="transaction", value=outcome, partition=0)
-    producer.send_offsets_to_transaction([TopicPartition("plain", 0, offset)], consumer.consumer_group_metadata())
-    demand(producer.flush(60) == 0, "Kafka's producer has not sent its records")
-    if outcome == "committed":
-        producer.commit_transaction()
-    elif outcome == "aborted":
-        producer.abort_transaction()
-    consumer.close()
-
-
-def upload(cluster: StoredCluster, topic: str) -> None:
-    """The present records move to the bucket. Later ones stay in the log."""
-    api = cluster.api()
-    uploaded = api.read(topic)
-    configure(api, topic, tiering="TIERING_ON", tieringLagMs=1_000, localRetentionTimeMs=1_000)
-
-    def is_restorable() -> bool:
-        request = {"topic": {"topic": "copy"}, "restoreFrom": topic, "validateOnly": True}
-        return (not api.refusal("TopicService/CreateTopic", **request) and
-                int(api.call("TopicService/CreateTopic", **request)["restored"].get("records", 0)) >= len(uploaded))
-
-    wait_until(is_restorable, "a manifest lists all records", 180)
-    wait_until(lambda: any(cluster.bucket.rglob("*.catalog")), "the bucket has a catalog")
-    wait_until(lambda: "uploadedLocalBytes" not in api.call("TopicService/ListPartitions", topic=topic)["partitions"][0],
-               "the records have left the leader's disk")
-    configure(api, topic, tieringLagMs=CENTURY_MS)
-
-
 def fill_tiered(cluster: StoredCluster) -> None:
     """The older records of a topic are only in the bucket, with Kafka's transactions among them. Another topic is restored from there."""
     api = cluster.api()
@@ -294,6 +194,18 @@ def fill_queues(cluster: StoredCluster) -> str:
     return leased
 
 
+def fill_revoked_queue(cluster: StoredCluster) -> None:
+    """A key owns a queue group, and loses its role. The group's dead letter then waits, because it needs that key's rights."""
+    api, queue = cluster.api(), {"group": "revoked", "topic": "jobs"}
+    token = api.call("AccessService/CreateApiKey", name="revoked")["token"]
+    binding = ("key:revoked", "owner", "--topic", "jobs*", "--group", "revoked")
+    cluster.cli("access", "grant", *binding)
+    cluster.api(token).call("QueueService/CreateQueueGroup", group="revoked", topics=["jobs"], config={"deadLetterTopic": "jobs.dead"})
+    cluster.cli("access", "revoke", *binding)
+    [job] = api.call("QueueService/Receive", **queue, maxRecords=1, maxWaitMs=30_000)["records"]
+    api.call("QueueService/Settle", **queue, settlements=[{"lease": job["lease"], "action": "SETTLE_ACTION_REJECT"}])
+
+
 def fill_users(cluster: StoredCluster) -> dict[str, str]:
     """Users with passwords and ACLs. Only carol has a role, and a deny takes a part of it. Returns the passwords by name."""
     api = cluster.api()
@@ -312,91 +224,6 @@ def fill_users(cluster: StoredCluster) -> dict[str, str]:
     api.call("AccessService/ChangeAcls", added=acls)
     api.call("AccessService/ChangeAcls", removed=acls[:1])
     return passwords
-
-
-def fill_schemas(cluster: StoredCluster) -> dict[str, object]:
-    """A checked topic for each format, settings, an import, and deletes of both kinds. Returns the written documents by topic."""
-    api = cluster.api()
-    api.call("SchemaService/UpdateSubjectConfig", config={"compatibility": "COMPATIBILITY_FULL"})
-    for topic, (check, name, common, text) in SCHEMAS.items():
-        kind, subject = f"SCHEMA_TYPE_{topic.upper()}", f"common/{topic}"
-        api.call("SchemaService/RegisterSchema", subject=subject, schema={"type": kind, "text": common})
-        api.call("SchemaService/RegisterSchema", subject=f"{topic}-value",
-                 schema={"type": kind, "text": text, "references": [{"name": name, "subject": subject, "version": 1}],
-                         "metadataJson": '{"properties":{"owner":"shop"}}'})
-        create(cluster, topic)
-        configure(api, topic, schemaValue=f"SCHEMA_CHECK_{check}")
-        api.send(f"/v1/topics/{topic}/records?encode", json.dumps(DOCUMENT).encode())
-    api.call("SchemaService/UpdateSubjectConfig",
-             config={"subject": "common/json", "mode": "SUBJECT_MODE_READONLY", "compatibilityPolicy": "COMPATIBILITY_POLICY_LENIENT"})
-    api.call("SchemaService/ImportSchemas", configs=[{"subject": "imported", "compatibility": "COMPATIBILITY_NONE"}],
-             versions=[{"subject": "imported", "version": 5, "schema": {"id": IMPORTED_ID, "text": '"int"'}}])
-    for text in ('"string"', '"boolean"'):
-        api.call("SchemaService/RegisterSchema", subject="imported", schema={"text": text})
-    # The highest id then belongs to no version.
-    for version, permanent in ((6, False), (7, False), (7, True)):
-        api.call("SchemaService/DeleteSchema", subject="imported", version=version, permanent=permanent)
-    return {topic: DOCUMENT for topic in SCHEMAS}
-
-
-def fill_source(source: StoredCluster) -> None:
-    """One topic is trimmed, and has Kafka's transactions and a group. Another has gaps."""
-    api = source.api()
-    for topic in ("plain", "mirrored", "mirrored-gaps", "mirrored-planned", "mirrored-forced"):
-        create(source, topic)
-        write(api, topic, *(record_of(key, f"{topic} {n}") for n, key in enumerate("abcbdb")))
-    for outcome in ("aborted", "committed"):
-        kafka_transaction(source, outcome, ["mirrored"], 1)
-    write(api, "mirrored", record_of("last", "behind the transactions"))
-    source.cli("consume", "-g", "followed", "mirrored", "-n", "4")
-    api.call("TopicService/TrimPartition", topic="mirrored", beforeOffset=2)
-    configure(api, "mirrored-gaps", compaction="COMPACTION_ON", compactionMaxAgeMs=CENTURY_MS, compactionDeletesMs=CENTURY_MS)
-    source.compact("mirrored-gaps")
-    configure(api, "mirrored-gaps", compactionMinAgeMs=CENTURY_MS)
-
-
-def fill_mirror(cluster: StoredCluster) -> None:
-    """Two topics follow. Two are promoted, as planned and by force, and have a record of their own."""
-    api = cluster.api()
-    with cluster.running_source() as source:
-        fill_source(source)
-        api.call("MirrorService/CreateMirror", mirror={"mirror": "old", "source": "old", "topics": ["mirrored*"]})
-        cluster.cli("mirrors", "describe", "old", "--until-caught-up", "--wait-at-most", "100s")
-        wait_until(lambda: not api.refusal("GroupService/GetGroup", group="followed"), "the group's offset is copied")
-        api.call("MirrorService/PromoteTopics", mirror="old", topics=["mirrored-planned"])
-        api.call("MirrorService/PromoteTopics", mirror="old", topics=["mirrored-forced"], force=True, skipOffsets=SKIPPED_OFFSETS)
-    for topic in ("mirrored-planned", "mirrored-forced"):
-        write(api, topic, record_of("own", "after the promotion"))
-
-
-def fill_lost_disk(cluster: StoredCluster) -> None:
-    """A broker loses the only replicas of two topics. An unsafe recovery restores one from the bucket, and starts the other empty."""
-    api, victim, topics = cluster.api(), cluster.ids[-1], ("lost-tiered", "lost-empty")
-    for topic in topics:
-        create_on(api, topic, victim)
-        write(api, topic, record_of("before", "before"))
-    upload(cluster, "lost-tiered")
-    cluster.kill(victim)
-    shutil.rmtree(cluster.directory / f"data-{victim}")
-    plan: dict[str, object] = {"lostBrokerIds": [victim], "validateOnly": True}
-    wait_until(lambda: not api.refusal("ClusterService/UnsafeRecover", **plan), "the recovery has a plan")
-    api.call("ClusterService/UnsafeRecover", lostBrokerIds=[victim], confirm=api.call("ClusterService/UnsafeRecover", **plan)["confirm"])
-    cluster.launch()
-    for topic in topics:
-        write(api, topic, record_of("after", "after"))
-
-
-def damage_and_repair(cluster: StoredCluster) -> None:
-    """The only replica of a topic loses its records from the damaged one on. The broker stays down."""
-    api, victim = cluster.api(), cluster.kind.repaired
-    create_on(api, "repaired", victim)
-    for value in ("kept", "gets a flipped bit", "lost", "lost too"):
-        write(api, "repaired", record_of("key", value))
-    cluster.kill(victim)
-    data = cluster.directory / f"data-{victim}"
-    damage_journal(data, "gets a flipped bit")
-    done = subprocess.run([ALMADIA, "repair", "--data", data, "--yes"], capture_output=True, text=True, timeout=300, check=False)
-    demand(done.returncode == PARTLY_DONE, f"almadia repair: exit {done.returncode}\n{done.stdout}{done.stderr}")
 
 
 def trim_metadata(cluster: StoredCluster) -> None:
@@ -438,6 +265,7 @@ def fill_access(cluster: StoredCluster) -> dict[str, str]:
     cluster.cli("access", "grant", "shop", "writer", "--topic", "plain", "--subject", "common/*")
     cluster.cli("quotas", "set", "key:reader", "--in", "10MiB", "--out", "30MiB", "--connections", "50")
     cluster.cli("quotas", "set", "shop", "--requests", "1000", "--topics", "20")
+    api.call("AccessService/SetQuota", quota={"principal": "key:without-role", "maxTopics": 5, "inheritsDefault": True})
     api.call("AccessService/RefuseCertificate", fingerprint="5a" * 32)
     time.sleep(lifetimes_ms["expired"] / 1000)
     demand(api.call("AccessService/GetSecurity")["mode"] == "SECURITY_MODE_ENFORCED", "security is not enforced")
@@ -445,21 +273,27 @@ def fill_access(cluster: StoredCluster) -> dict[str, str]:
 
 
 def fill(cluster: StoredCluster) -> dict[str, object]:
-    """Returns what clients hold afterwards: tokens, passwords, documents, a lease, and the commit of an open transaction."""
+    """Returns what clients hold afterwards: tokens, passwords, documents and their messages, a lease, and an open transaction's commit."""
     held: dict[str, object] = {}
     if len(cluster.ids) > 1:
-        damage_and_repair(cluster)
+        damage_and_repair(cluster, "repaired", "repaired-tiered")
         cluster.launch()
+        fill_lost_in_segment(cluster, "repaired-tiered")
         fill_lost_disk(cluster)
     if cluster.kind.has_payload_files:
         fill_payload_files(cluster)
+    if len(cluster.ids) > 1:
+        fill_given_up(cluster)
     fill_plain(cluster)
     if cluster.kind.secured:
         held["tokens"], held["passwords"] = fill_access(cluster), fill_users(cluster)
-    held["documents"] = fill_schemas(cluster)
+    fill_schemas(cluster)
+    held["documents"], held["messages"] = DOCUMENTS, MESSAGES
     fill_compacted(cluster)
     fill_tiered(cluster)
     held["lease"] = fill_queues(cluster)
+    if cluster.kind.secured:
+        fill_revoked_queue(cluster)
     if cluster.kind.has_mirror:
         fill_mirror(cluster)
     if len(cluster.ids) > 1:
@@ -473,5 +307,5 @@ def fill(cluster: StoredCluster) -> dict[str, object]:
         held["open"] = leave_transactions_unfinished(cluster)
     else:
         # So the version that opens the archive is the first to start after the repair.
-        damage_and_repair(cluster)
+        damage_and_repair(cluster, "repaired")
     return held

@@ -2,14 +2,16 @@
 """What brokers must show and do after they start from the data of fill.py."""
 
 import base64
-import json
 import shutil
 from typing import Any
 
 from cluster import demand, wait_until
-from fill import DOCUMENT, IMPORTED_ID, SCHEMAS, SKIPPED_OFFSETS, configure, record_of, write
+from fill_damage import BEFORE, BEHIND
+from fill_mirror import SKIPPED_OFFSETS, SOURCE_SCHEMA_ID
+from fill_schemas import DOCUMENTS, IMPORTED_ID, SCHEMAS, SETTINGS
 from json_api import batch_of
 from stored_cluster import Kind, StoredCluster
+from writes import accept_next, configure, record_of, write
 
 ALLOWED, DENIED, UNKNOWN = "allowed", "ACCESS_DENIED", "UNAUTHENTICATED"
 OTHER_CLUSTER = "00000000-0000-0000-0000-000000000000"
@@ -39,11 +41,18 @@ def demand_kafka_transactions(seen: dict[str, Any], has_open: bool) -> None:
     demand_equal([offset for _, offset in seen["groups"]["kafka-pipeline"]], ["7"], "the offsets of the committed transaction")
 
 
-def demand_queues(seen: dict[str, Any]) -> None:
+def demand_queues(seen: dict[str, Any], kind: Kind) -> None:
     wanted = {"mail": {"backlog": 5, "leased": 1, "accepted": 2, "deadLettered": 1}, "stuck": {"dead": 1}}
+    if kind.brokers > 1:
+        wanted["past-a-loss"] = {"backlog": 0, "accepted": 2, "lost": 1}
+    if kind.secured:
+        wanted["revoked"] = {"dead": 1, "deadLettered": 0}
+    if kind.has_mirror:
+        wanted["followed-queue"] = {"oldestOffset": 1}
     demand_equal(seen["queue groups"].keys(), wanted.keys(), "the queue groups")
     for group, figures in wanted.items():
-        demand_equal({name: seen["queue groups"][group]["queues"]["jobs/0"][name] for name in figures}, figures, group)
+        [queue] = seen["queue groups"][group]["queues"].values()
+        demand_equal({name: queue[name] for name in figures}, figures, group)
     demand_equal([record["value"] for record in seen["topics"]["jobs.dead"]["records"]], ["dead"], "the dead letters")
 
 
@@ -59,38 +68,54 @@ def demand_records(seen: dict[str, Any], field: str, wanted: dict[str, list[Any]
     demand_equal({topic: [record[field] for record in seen["topics"][topic]["records"]] for topic in wanted}, wanted, f"the {field}s")
 
 
-def demand_schemas(seen: dict[str, Any]) -> None:
+def demand_lost_batch(seen: dict[str, Any], topic: str) -> None:
+    content = seen["topics"][topic]
+    demand_equal([(record["offset"], record["value"]) for record in content["records"]], [(0, BEFORE), (2, BEHIND)], topic)
+    demand_equal(content["losses"], [{"partition": 0, "fromOffset": 1, "nextOffset": 2, "lostRecords": 1}], f"the losses of {topic}")
+
+
+def demand_schemas(seen: dict[str, Any], kind: Kind) -> None:
     versions = seen["registry"]["versions"]
-    demand_equal(seen["decoded"], {topic: [DOCUMENT] for topic in SCHEMAS}, "the decoded records")
+    demand_equal(seen["decoded"], {topic: [document] for topic, document in DOCUMENTS.items()}, "the decoded records")
     demand_equal({each["schema"]["type"] for each in versions if "references" in each["schema"]},
                  {f"SCHEMA_TYPE_{name.upper()}" for name in SCHEMAS}, "the formats with references")
     demand_equal([(each["schema"]["id"], "deleted" in each) for each in versions if each["subject"] == "imported"],
                  [(IMPORTED_ID, False), (IMPORTED_ID + 1, True)], "the imported subject")
-    demand_equal(seen["registry"]["highest id"], IMPORTED_ID + 2, "the highest id")
+    demand_equal({name: seen["registry"]["configs"]["common/avro"].get(name) for name in SETTINGS}, SETTINGS, "a subject's settings")
+    if not kind.has_mirror:
+        demand_equal(seen["registry"]["highest id"], IMPORTED_ID + 2, "the highest id")
 
 
 def demand_mirror(seen: dict[str, Any]) -> None:
     demand_equal({topic: each["state"] for topic, each in seen["mirrored"].items()},
-                 {"mirrored": "FOLLOWING", "mirrored-gaps": "FOLLOWING", "mirrored-planned": "PROMOTED", "mirrored-forced": "PROMOTED"},
-                 "the mirror's topics")
+                 {"mirrored": "FOLLOWING", "mirrored-gaps": "FOLLOWING", "mirrored-jobs": "FOLLOWING",
+                  "mirrored-planned": "PROMOTED", "mirrored-forced": "PROMOTED"}, "the mirror's topics")
     demand_records(seen, "offset", {"mirrored-gaps": [0, 2, 4, 5], "mirrored-planned": [*range(7)],
                                     "mirrored-forced": [*range(6), 6 + SKIPPED_OFFSETS]})
     demand_equal([offset for _, offset in seen["groups"]["followed"]], ["4"], "the copied offset")
+    jobs, ids = seen["topics"]["mirrored-jobs"], {each["subject"]: each["schema"]["id"] for each in seen["registry"]["versions"]}
+    demand_equal((jobs["labels"].get("team"), jobs["config"].get("dedupWindowMs")), ("mail", "604800000"), "the copied settings")
+    demand_equal(seen["notes"], {"teller": "page 7", "followed-producer": "page 3"}, "the notes")
+    demand_equal(ids.get("mirrored-jobs-value"), SOURCE_SCHEMA_ID, "the id of the copied schema")
+    demand(ids["beside-the-mirror"] > 100_000, f"the ids leave no gap for the mirror's source: {ids}")
 
 
 def demand_filled(seen: dict[str, Any], kind: Kind) -> None:
     """The release has stored what fill.py intends. Without this, a later version could equal an archive that lacks a feature."""
     demand_segments(seen)
     demand_kafka_transactions(seen, has_open=kind.brokers > 1)
-    demand_queues(seen)
-    demand_schemas(seen)
-    demand_records(seen, "value", {"repaired": ["kept"]})
+    demand_queues(seen, kind)
+    demand_schemas(seen, kind)
+    demand_lost_batch(seen, "repaired")
     if kind.brokers > 1:
+        demand_lost_batch(seen, "given-up")
+        demand_lost_batch(seen, "repaired-tiered")
         demand_records(seen, "value", {"lost-tiered": ["before", "after"], "lost-empty": ["after"]})
     if kind.has_mirror:
         demand_mirror(seen)
     if kind.secured:
         demand_users(seen["users"])
+        demand(any(quota.get("inheritsDefault") for quota in seen["access"]["Quotas"]["quotas"]), "no quota inherits the default")
 
 
 def copy_backup(cluster: StoredCluster) -> None:
@@ -117,9 +142,11 @@ def demand_cluster_restorable(other: StoredCluster, seen: dict[str, Any]) -> Non
     for name, group in seen["queue groups"].items():
         demand_equal(api.call("QueueService/GetQueueGroup", group=name)["group"]["config"], group["config"], f"the restored {name}")
     demand_equal([record["value"] for record in api.read("lost-tiered")], ["before"], "the partition that was restored twice")
+    if repaired := seen["topics"].get("repaired-tiered"):
+        demand_equal(api.read_with_losses("repaired-tiered"), (repaired["records"], repaired["losses"]), "the restored lost batch")
 
 
-def demand_schemas_work(cluster: StoredCluster, seen: dict[str, Any], documents: dict[str, object]) -> None:
+def demand_schemas_work(cluster: StoredCluster, seen: dict[str, Any], held: dict[str, Any]) -> None:
     """Known schemas keep their ids, and no id is given again. Topics check their records, until this turns the checks off."""
     api = cluster.api()
     for version in (each for each in seen["registry"]["versions"] if "deleted" not in each):
@@ -127,27 +154,31 @@ def demand_schemas_work(cluster: StoredCluster, seen: dict[str, Any], documents:
         demand_equal(api.call("SchemaService/RegisterSchema", subject=version["subject"], schema=schema)["version"], version, "a repeat")
     new = api.call("SchemaService/RegisterSchema", subject="new", schema={"text": '"double"'})["version"]["schema"]["id"]
     demand(new > seen["registry"]["highest id"], f"a new schema has got the id {new}")
-    for topic, document in documents.items():
+    for topic, document in held["documents"].items():
         demand_equal(api.refusal("ProducerService/Produce", topic=topic, batch=batch_of(['{"price":{"cents":"many"}}'])),
                      "SCHEMA_MISMATCH", f"a bad record in {topic}")
-        api.send(f"/v1/topics/{topic}/records?encode", json.dumps(document).encode())
+        cluster.encode(topic, document, held.get("messages", {}).get(topic, ""))
         stored, written = (record.get("valueBase64") or record["value"] for record in api.read(topic))
         demand_equal(written, stored, f"the encoded record of {topic}")
         configure(api, topic, schemaValue="SCHEMA_CHECK_OFF")
 
 
 def demand_mirror_works(cluster: StoredCluster, source: StoredCluster) -> None:
-    """The following topics refuse writes, and get the source's new records and offsets. This then promotes them."""
+    """The following topics refuse writes, and get the source's new records, offsets and queue positions. This then promotes them."""
     api, following = cluster.api(), [topic for topic, each in cluster.mirrored().items() if each["state"] == "FOLLOWING"]
     for topic in following:
         reason = api.refusal("ProducerService/Produce", topic=topic, batch={"records": {"records": [record_of("own", "own")]}})
         demand_equal(reason, "TOPIC_MIRRORED", f"a write to {topic}")
         write(source.api(), topic, record_of("later", "later"))
     source.cli("consume", "-g", "followed", "mirrored", "-n", "1")
+    if has_queue := "mirrored-jobs" in following:
+        accept_next(source.api(), "followed-queue", "mirrored-jobs")
     for topic in following:
         wait_until(lambda: api.read(topic)[-1]["key"] == "later", f"{topic} follows its source")
         demand_equal(cluster.read_by_kafka(topic), source.read_by_kafka(topic), f"the copy of {topic}")
     wait_until(lambda: [offset for _, offset in cluster.offsets("followed")] == ["5"], "the group's offset follows")
+    if has_queue:
+        wait_until(lambda: cluster.queue_group("followed-queue")["queues"]["mirrored-jobs/0"]["oldestOffset"] == 2, "the queue follows")
     api.call("MirrorService/PromoteTopics", mirror="old", topics=following, force=True)
     api.call("MirrorService/DeleteMirror", mirror="old")
 

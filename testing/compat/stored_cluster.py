@@ -54,6 +54,22 @@ def shortened(text: str) -> str:
     return text if len(text) <= VALUE_CHARS_MAX else f"sha256 {hashlib.sha256(text.encode()).hexdigest()}"
 
 
+class SkippingApi(JsonApi):
+    """Reads on behind a lost batch."""
+
+    def read(self, topic: str) -> list[Any]:
+        return self.read_with_losses(topic)[0]
+
+    def read_with_losses(self, topic: str) -> tuple[list[Any], list[Any]]:
+        """All records and all reports of lost ones, each by partition and offset."""
+        # An empty line is a keepalive.
+        *lines, last = map(json.loads, filter(None, self.send(f"/v1/topics/{topic}/records?on-data-loss=skip").splitlines()))
+        demand("end" in last, f"the read of {topic} ended with {last}")
+        records, losses = [line for line in lines if "dataLoss" not in line], [line["dataLoss"] for line in lines if "dataLoss" in line]
+        return (sorted(records, key=lambda record: (record["partition"], record["offset"])),
+                sorted(losses, key=lambda loss: (loss["partition"], loss["fromOffset"])))
+
+
 class StoredCluster(KafkaCluster):
     """Its certificates are new at each start, so an archive holds no private key and nothing in it expires."""
 
@@ -93,8 +109,8 @@ class StoredCluster(KafkaCluster):
         finally:
             self.source.stop()
 
-    def api(self, token: str = "") -> JsonApi:
-        return JsonApi(self, certs=self.certs, token=token)
+    def api(self, token: str = "") -> SkippingApi:
+        return SkippingApi(self, certs=self.certs, token=token)
 
     def api_of_user(self, name: str, password: str) -> JsonApi:
         # With a token, it presents no certificate.
@@ -144,8 +160,9 @@ class StoredCluster(KafkaCluster):
                        "highWatermark": p.get("highWatermark", "0"), "replicas": sorted(r["brokerId"] for r in p["replicas"]),
                        **{field: int(p.get(field, 0)) for field in SEGMENT_FIELDS}}
                       for p in api.call("TopicService/ListPartitions", topic=name)["partitions"]]
-        records = [record | {"value": shortened(record["value"])} if record.get("value") else record for record in api.read(name)]
-        return {"records": records, "partitions": partitions,
+        read, losses = api.read_with_losses(name)
+        records = [record | {"value": shortened(record["value"])} if record.get("value") else record for record in read]
+        return {"records": records, "losses": losses, "partitions": partitions,
                 "config": described["config"], "labels": described.get("labels", {}),
                 "producers": api.call("ProducerService/ListProducers", topic=name).get("producers", [])}
 
@@ -183,7 +200,7 @@ class StoredCluster(KafkaCluster):
                 "reads with a wrong password": reads("alice", "wrong"),
                 "read on the Kafka port": self.read_with_password("alice", passwords["alice"])}
 
-    def queue_group(self, name: str) -> dict[str, object]:
+    def queue_group(self, name: str) -> dict[str, Any]:
         group = self.api().call("QueueService/GetQueueGroup", group=name)["group"]
         return {"config": group["config"], "queues": {
             f"{queue['topic']}/{p.get('partition', 0)}": {"oldestOffset": int(p.get("oldestOffset", 0)),
@@ -201,9 +218,18 @@ class StoredCluster(KafkaCluster):
                 "configs": {subject: api.call("SchemaService/GetSubjectConfig", subject=subject)["effective"]
                             for subject in ("", *(each["subject"] for each in versions))}}
 
+    def encode(self, topic: str, document: object, message: str = "") -> None:
+        self.api().send(f"/v1/topics/{topic}/records?encode{message and '&message=' + message}", json.dumps(document).encode())
+
     def decoded(self, topic: str) -> list[Any]:
         lines = self.api().send(f"/v1/topics/{topic}/records?decode").splitlines()
         return [record["value"] for record in map(json.loads, filter(None, lines)) if "end" not in record]
+
+    def notes(self) -> dict[str, str]:
+        pages = [self.api().call("TransactionService/ListProducerNotes")]
+        while token := pages[-1].get("nextPageToken"):
+            pages.append(self.api().call("TransactionService/ListProducerNotes", pageToken=token))
+        return {each["producerId"]: each["note"] for page in pages for each in page.get("notes", [])}
 
     def mirrored(self) -> dict[str, Any]:
         """The mirror's topics, each with its only partition."""
@@ -239,6 +265,10 @@ class StoredCluster(KafkaCluster):
         if self.kind.has_mirror:
             seen["mirrors"], seen["mirrored"] = api.call("MirrorService/ListMirrors")["mirrors"], self.mirrored()
             seen["Kafka's transactions"]["mirrored"] = self.read_at_each_level("mirrored")
+        if "mirrored-jobs" in topics:
+            seen["notes"] = self.notes()
+        if "given-up" in topics:
+            seen["read by Kafka's client"] |= {topic: self.read_by_kafka(topic) for topic in ("given-up", "repaired", "repaired-tiered")}
         if "ledger" in topics:
             begun = api.call("TransactionService/BeginTransaction", producerId="teller")
             seen["transactional producers"] = {"teller": {key: begun.get(key) for key in ("producerEpoch", "note")}}

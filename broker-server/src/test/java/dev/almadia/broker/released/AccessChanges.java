@@ -111,6 +111,7 @@ final class AccessChanges {
         .setMaxConnections(log.random.nextInt(3))
         .setMaxCalls(log.random.nextInt(3))
         .setMaxTopics(log.random.nextInt(9))
-        .setMaxPartitions(log.random.nextInt(30));
+        .setMaxPartitions(log.random.nextInt(30))
+        .setInheritsDefault(log.random.nextBoolean());
   }
 }

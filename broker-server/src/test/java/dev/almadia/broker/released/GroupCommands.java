@@ -34,11 +34,15 @@ final class GroupCommands {
   private final TransactionCommands transactions = new TransactionCommands(log);
   private final KafkaTransactionCommands kafkaTransactions = new KafkaTransactionCommands(log);
 
+  /** Whether commands have the fields of the feature "owners". */
+  private boolean hasOwners;
+
   private GroupCommands() {}
 
   static ReleasedLog mixed(int commands) {
     GroupCommands made = new GroupCommands();
     for (int i = 0; i < commands; i++) {
+      made.hasOwners = i >= commands / 3;
       made.any();
     }
     return made.log.named("commands of a coordinator of all kinds");
@@ -77,6 +81,12 @@ final class GroupCommands {
   }
 
   private void add(GroupCommand.Builder command) {
+    if (hasOwners) {
+      command
+          .setOwner(log.oneOf("", "key:billing", "cn:ann"))
+          .setAdmitted(log.random.nextBoolean())
+          .setEvicts(log.random.nextInt(9) == 0);
+    }
     log.add(EntryKind.CONTROL, 0, command.setTimeMs(log.timeMs()).build().toByteArray());
   }
 
@@ -132,7 +142,7 @@ final class GroupCommands {
     String id = member.getJoin().getMemberId();
     long epoch = member.getMemberEpoch() - (log.random.nextInt(9) == 0 ? 1 : 0);
     GroupCommand.Builder command = command(group);
-    switch (log.random.nextInt(51)) {
+    switch (log.random.nextInt(53)) {
       case 0, 1, 2 -> add(command.setJoin(join()));
       case 3, 4 ->
           add(command.setAway(MemberAway.newBuilder().setMemberId(id).setMemberEpoch(epoch)));
@@ -163,6 +173,7 @@ final class GroupCommands {
       case 40 ->
           add(command("consumers").setAssign(anyAssignment("consumers", record("consumers"))));
       case 41, 42, 43 -> add(command(log.oneOf(group, "kafka", "copied")).setCopy(copy(known)));
+      case 44, 45 -> addCopiedNote(log.oneOf("import", "teller", "copied"));
       default ->
           add(
               command.setCommit(
@@ -191,11 +202,38 @@ final class GroupCommands {
 
   /** Some are late, and those of round 0 come from a restore. */
   private CopyOffsets.Builder copy(GroupRecord known) {
-    return CopyOffsets.newBuilder()
-        .setRound(log.oneOf(0L, 1L, log.lastIndex(), log.lastIndex()))
-        .addOffsets(anyOffset(known))
-        .putAdoptedMs(1 + log.random.nextInt(TOPICS), log.oneOf(CommandLog.BEGIN_MS, log.timeMs()))
-        .setMetadataRevision(log.random.nextInt(9));
+    CopyOffsets.Builder copy =
+        CopyOffsets.newBuilder()
+            .setRound(log.oneOf(0L, 1L, log.lastIndex(), log.lastIndex()))
+            .addOffsets(anyOffset(known))
+            .putAdoptedMs(1 + log.random.nextInt(TOPICS), adoptedMs())
+            .setMetadataRevision(log.random.nextInt(9));
+    if (log.random.nextBoolean()) {
+      copy.addRemoved(anyOffset(known).getSource());
+    }
+    if (log.random.nextInt(3) == 0) {
+      copy.getSettingsBuilder()
+          .setPausedUntilMs(log.oneOf(0L, log.timeMs() + 60_000))
+          .getConfigBuilder()
+          .setSessionTimeoutMs(log.oneOf(45_000, 60_000));
+    }
+    return copy;
+  }
+
+  private long adoptedMs() {
+    return log.oneOf(CommandLog.BEGIN_MS, log.timeMs());
+  }
+
+  private void addCopiedNote(String producer) {
+    CopyOffsets.Builder copy =
+        CopyOffsets.newBuilder()
+            .setRound(log.oneOf(1L, log.lastIndex()))
+            .setProducerAdoptedMs(adoptedMs());
+    copy.getProducerBuilder()
+        .setProducerId(producer)
+        .setNote("page " + log.random.nextInt(3))
+        .setUsedMs(log.timeMs() - 500);
+    add(command(producer).setCopy(copy));
   }
 
   private JoinGroup.Builder join() {

@@ -35,6 +35,7 @@ final class MirrorCommands {
               .setSource("old")
               .setSourceClusterId("other")
               .addTopics(log.oneOf("t*", "!orders"))
+              .setWhole(log.random.nextBoolean())
               .setBytesPerSecond(log.oneOf(0L, 1L << 20));
       default ->
           command
@@ -59,7 +60,9 @@ final class MirrorCommands {
         .setPromotingUntilMs(log.oneOf(0L, log.timeMs() + 60_000))
         .setSkipOffsets(log.oneOf(0L, 100L))
         .setAdoptedMs(log.oneOf(0L, log.timeMs()))
-        .setForced(log.random.nextBoolean());
+        .setForced(log.random.nextBoolean())
+        .setAllSettings(log.random.nextBoolean())
+        .setUpstreamClusterIds(log.oneOf("", "other", "other,third"));
   }
 
   private static String name(CommandLog log) {

@@ -28,6 +28,8 @@ final class MirroredEntries {
 
   static ReleasedLog mixed(int entries) {
     MirroredEntries made = new MirroredEntries();
+    // An adopted log keeps its own start at first.
+    made.state.setStartOffset(-3);
     made.addState();
     for (int i = 0; i < entries; i++) {
       made.any();

@@ -18,7 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Batches and openings of producers of all kinds, some with record ids. */
+/** Batches, openings and evictions of producers of all kinds, some with record ids. */
 final class PartitionEntries {
   private final CommandLog log = new CommandLog(MetadataImage.FIRST_PARTITION_RAFT_GROUP);
   private final Map<String, Long> sequences = new HashMap<>();
@@ -46,6 +46,9 @@ final class PartitionEntries {
     String producer =
         log.oneOf(
             "", "importer", "other", "routed-a", "routed-b", "~t" + log.random.nextInt(1_500));
+    if (log.random.nextInt(100) == 0) {
+      log.add(EntryKind.CONTROL, nextOffset, ofMemory(producer).build().toByteArray());
+    }
     int kind = log.random.nextInt(10);
     if (kind == 0) {
       setting = new DedupSetting(log.lastIndex() + 1, log.oneOf(0L, 5_000L, 60_000L, 900_000L));
@@ -87,6 +90,25 @@ final class PartitionEntries {
     logBytes += payload.length;
     nextOffset += count;
     log.add(EntryKind.DATA, nextOffset, payload);
+  }
+
+  /** An eviction also names producers that must stay. */
+  private PartitionControl.Builder ofMemory(String producer) {
+    PartitionControl.Builder control = PartitionControl.newBuilder();
+    if (log.random.nextBoolean()) {
+      control
+          .getOwnersBuilder()
+          .setProducers(log.oneOf("key:billing", "cn:ann"))
+          .setTransactions(log.oneOf("", "cn:ann"));
+    } else {
+      control
+          .getEvictionBuilder()
+          .addProducerIds(producer)
+          .addAllProducerIds(epochs.keySet().stream().sorted().limit(9).toList())
+          .setRunsKept(log.random.nextInt(3))
+          .setIdsExpiredMs(log.oneOf(0L, log.timeMs() - 10_000));
+    }
+    return control;
   }
 
   private ByteSlice stamp(String producer, int count, int duplicates) {

@@ -4,6 +4,7 @@ package dev.almadia.broker.released;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.internal.v1.GroupCommand;
@@ -15,6 +16,7 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.RestoredLog;
+import dev.almadia.raft.core.log.StandIn;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.storage.RocksLogStore;
 import dev.almadia.storage.StoreOptions;
@@ -43,6 +45,7 @@ final class ReleasedLogs {
   public static void main(String[] args) throws IOException {
     List<ReleasedLog> logs = new ArrayList<>(ofDirectory(Path.of(args[1])));
     demandMetadataCheckpoint(logs);
+    demandLostBatches(logs);
     logs.add(MetadataCommands.mixed(3_500));
     logs.add(MetadataCommands.full());
     logs.add(GroupCommands.mixed(5_000));
@@ -54,6 +57,7 @@ final class ReleasedLogs {
     logs.add(MirroredEntries.mixed(300));
     logs.add(LostEntries.in(SegmentEntries.mixed(300), index -> index % 20 == 0));
     logs.add(LostEntries.in(QueueEntries.mixed(300), index -> index % 50 == 0));
+    logs.add(LostEntries.in(GroupCommands.mixed(300), index -> index % 20 == 0));
     demandEveryKind(logs);
     try (DataOutputStream out =
         new DataOutputStream(new GZIPOutputStream(Files.newOutputStream(Path.of(args[0]))))) {
@@ -69,17 +73,46 @@ final class ReleasedLogs {
     for (ReleasedLog log : logs) {
       if (log.groupId() == MetadataImage.METADATA_GROUP) {
         MetadataState state = MetadataState.parseFrom(log.startState());
-        if (state.getQueueGroupsCount() > 0
+        if (state.getQueueGroupsList().stream()
+                .anyMatch(group -> !group.getOwner().isEmpty() && group.hasDeadLetterWriter())
+            && state.getQueueGroupsList().stream()
+                .flatMap(group -> group.getQueuesList().stream())
+                .anyMatch(queue -> queue.getOrigin().getCopied())
             && state.getAccess().getPutPasswordsCount() > 0
             && state.getAccess().getPutAclsList().stream().anyMatch(Acl::getDeny)
-            && state.getMirrorsCount() > 0
+            && state.getMirrorsList().stream().anyMatch(stored -> stored.getMirror().getWhole())
             && state.hasCatalogs()) {
           return;
         }
       }
     }
     throw new IllegalStateException(
-        "the metadata does not start from a checkpoint with queue groups, passwords, denies, mirrors and catalogs");
+        "the metadata does not start from a checkpoint with owned and mirrored queue groups, passwords, denies, whole mirrors and catalogs");
+  }
+
+  /** No client can see in which of these forms the directory holds its lost batches. */
+  private static void demandLostBatches(List<ReleasedLog> logs) {
+    Set<String> missing =
+        new LinkedHashSet<>(
+            List.of("a stand-in", "a stand-in with a state", "a checkpoint with gaps"));
+    for (ReleasedLog log : logs) {
+      for (Entry entry : log.entries()) {
+        if (entry.kind() == EntryKind.LOST) {
+          missing.remove(
+              StandIn.of(entry).state() == null ? "a stand-in" : "a stand-in with a state");
+        }
+      }
+      if (log.startIndex() > 0
+          && ReleasedLog.newMachine(log.groupId()) instanceof PartitionMachine machine) {
+        machine.restore(log.startState());
+        if (machine.queues().hasGaps()) {
+          missing.remove("a checkpoint with gaps");
+        }
+      }
+    }
+    if (!missing.isEmpty()) {
+      throw new IllegalStateException("the directory lacks " + missing);
+    }
   }
 
   /** The logs of a release have every kind of entry, command and control entry that it knows. */

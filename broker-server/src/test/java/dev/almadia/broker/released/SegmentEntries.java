@@ -63,8 +63,18 @@ final class SegmentEntries {
           addControl(
               PartitionControl.newBuilder().setReadFrom(log.random.nextLong(nextOffset / 2)));
       case 4, 5, 6, 7, 8, 9, 10 -> addMarker(producerId);
+      case 11 -> evict(producerId);
       default -> addRecords(producerId);
     }
+  }
+
+  private void evict(long producerId) {
+    PartitionControl.Builder control = PartitionControl.newBuilder();
+    control
+        .getEvictionBuilder()
+        .addProducerIds(KafkaProducers.nameOf(producerId))
+        .setMarkers(log.random.nextBoolean());
+    addControl(control);
   }
 
   /** Some changes are made for an earlier version of the list. The epoch changes now and then. */

@@ -14,6 +14,7 @@ import dev.almadia.internal.v1.DropStaged;
 import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.internal.v1.Release;
 import dev.almadia.internal.v1.StagedStamp;
+import dev.almadia.internal.v1.StateEviction;
 import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.raft.core.EntryKind;
 import java.nio.charset.StandardCharsets;
@@ -42,7 +43,7 @@ final class StagedEntries {
 
   private void any() {
     PartitionControl.Builder control = PartitionControl.newBuilder();
-    switch (staged.isEmpty() ? -1 : log.random.nextInt(14)) {
+    switch (staged.isEmpty() ? -1 : log.random.nextInt(15)) {
       case 0, 1, 2 -> release(log.oneOf(staged));
       case 3 -> {
         String id = staged.remove(log.random.nextInt(staged.size()));
@@ -56,6 +57,8 @@ final class StagedEntries {
       }
       case 5 -> add(control.setReadFrom(log.random.nextLong(nextOffset + 1)));
       case 6 -> add(control.setSeal(log.random.nextInt(1 + (int) log.lastIndex() / 100)));
+      case 7 ->
+          add(control.setEviction(StateEviction.newBuilder().setOutcomesTimeMs(log.timeMs())));
       default -> stage();
     }
   }

@@ -82,7 +82,8 @@ final class ServedLines {
           "/mode",
           "/mode/SUBJECT",
           "/contexts",
-          "/v1/metadata/id");
+          "/v1/metadata/id",
+          "/v1/metadata/version");
 
   /** These refuse other methods without naming their own. */
   private static final List<String> GET_ROUTES =
