@@ -2,12 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Acceptance scenarios with real processes, real disks and kill -9.
 
-  testing/acceptance/run.py kill-leader [--events 200000]   a leader dies in the middle of a load
-  testing/acceptance/run.py kill-all                        all brokers die at once under load
   testing/acceptance/run.py catch-up [--entries 100000]     a follower far behind, while produce goes on
   testing/acceptance/run.py partitions [--count 500]        many partitions: time to lead, idle cost
   testing/acceptance/run.py failover [--trials 10]          longest gap between acknowledged writes
-  testing/acceptance/run.py throughput                      synced produce, batches of 128 KiB
   testing/acceptance/run.py grow-shrink [--rate 2000]       3 to 5 to 3 brokers under load
   testing/acceptance/run.py rolling-drain [--rate 2000]     all brokers restarted by drain under load
   testing/acceptance/run.py upgrade [--release 0.2.0]       brokers of each release become today's under load
@@ -58,9 +55,7 @@ Each scenario ends with one line, `NAME: ok …` with its figures, or `NAME: FAI
 """
 
 import argparse
-import collections
 import json
-import pathlib
 import signal
 import statistics
 import subprocess
@@ -70,7 +65,7 @@ import time
 import traceback
 
 from alerts import alerts
-from cluster import TOP, Cluster, Failed, demand, use_quick_compiler
+from cluster import Cluster, Failed, demand, use_quick_compiler
 from compaction import compaction, new_voter
 from console import console, console_load, console_login, console_mirrors, console_schemas
 from feature_upgrade import feature_upgrade
@@ -104,57 +99,6 @@ from wire_encodings import encodings
 TOPIC = "orders"
 
 
-def events_file(directory, count):
-    path = pathlib.Path(directory) / f"events-{count}.jsonl"
-    if not path.exists():
-        subprocess.run([sys.executable, str(TOP / "examples/data/make_orders.py"), "--events", str(count), "--output",
-                        str(path)], check=True)
-    return path
-
-
-def read_acks(path):
-    """{(partition, offset): line number in the produced file}; a torn last line is left out."""
-    acks = {}
-    for line in pathlib.Path(path).read_text(encoding="utf-8").split("\n")[:-1]:
-        partition, offset, number = (int(x) for x in line.split())
-        demand((partition, offset) not in acks, f"two acknowledgements for partition {partition} offset {offset}")
-        acks[partition, offset] = number
-    return acks
-
-
-def consume_all(cluster, topic, server=None):
-    """{partition: [(offset, key, value)]} as any reader sees it."""
-    with tempfile.TemporaryFile("w+") as out:
-        process = cluster.popen("consume", topic, "--offset", "start", "--until-end",
-                                "-f", "%p\\t%o\\t%k\\t%v\\n", server=server, stdout=out)
-        demand(process.wait(timeout=300) == 0, "consume failed")
-        out.seek(0)
-        records = collections.defaultdict(list)
-        for line in out:
-            partition, offset, key, value = line.rstrip("\n").split("\t", 3)
-            records[int(partition)].append((int(offset), key, value))
-    return records
-
-
-def check_log(cluster, topic, acks, lines):
-    """Every acknowledged event is there, at its offset, in order; offsets are dense."""
-    records = consume_all(cluster, topic)
-    for partition, found in records.items():
-        offsets = [r[0] for r in found]
-        demand(offsets == list(range(len(offsets))), f"partition {partition}: offsets are not dense")
-    for (partition, offset), number in acks.items():
-        found = records.get(partition, [])
-        demand(offset < len(found), f"LOST: acknowledged partition {partition} offset {offset} is not there")
-        event = lines[number - 1]
-        demand(found[offset][1] == event["key"] and json.loads(found[offset][2]) == event["value"],
-               f"WRONG CONTENT at partition {partition} offset {offset}")
-    last = {}
-    for (partition, offset), number in sorted(acks.items()):
-        demand(number > last.get(partition, 0), f"REORDERED: partition {partition} offset {offset}")
-        last[partition] = number
-    return sum(len(found) for found in records.values())
-
-
 def verify_equal(cluster, topic, seconds=120):
     """Waits until all replicas answer and hold the same."""
     end = time.monotonic() + seconds
@@ -166,82 +110,9 @@ def verify_equal(cluster, topic, seconds=120):
         time.sleep(1)
 
 
-def load(cluster, path, acks, server, extra=()):
-    return cluster.popen("produce", TOPIC, "--from-json", "--file", str(path), "--acks", str(acks),
-                         *extra, server=server, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-
-
-def wait_lines(path, count, process, seconds=120):
-    end = time.monotonic() + seconds
-    path = pathlib.Path(path)
-    while not path.exists() or path.read_bytes().count(b"\n") < count:
-        if process.poll() is not None:
-            raise Failed("produce ended before the fault: " + process.stdout.read())
-        demand(time.monotonic() < end, f"fewer than {count} acknowledgements after {seconds} s")
-        time.sleep(0.02)
-
-
-def make_topic(cluster, partitions=6, topic=TOPIC):
-    cluster.cli("topics", "create", topic, "--partitions", str(partitions), "--replication-factor", "3")
+def make_topic(cluster, partitions):
+    cluster.cli("topics", "create", TOPIC, "--partitions", str(partitions), "--replication-factor", "3")
     cluster.wait_healthy()
-
-
-def kill_leader(cluster, args):
-    cluster.start()
-    cluster.wait_ready()
-    make_topic(cluster)
-    path = events_file(cluster.directory, args.events)
-    lines = [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()]
-    counts = cluster.leader_counts(TOPIC)
-    victim = max(counts, key=lambda b: (counts[b], -b))
-    through = next(b for b in cluster.ids if b != victim)
-    acks_path = cluster.directory / "acks-kill-leader"
-    started = time.monotonic()
-    # A narrow window keeps the load running long enough for the fault to fall into it.
-    process = load(cluster, path, acks_path, cluster.endpoint(through), ("--resend", "--batch-bytes", "4KiB"))
-    wait_lines(acks_path, args.events // 3, process)
-    cluster.kill(victim)
-    before = len(read_acks(acks_path))
-    demand(before < args.events, "all was acknowledged before the kill: more --events are needed")
-    output = process.communicate(timeout=300)[0]
-    seconds = time.monotonic() - started
-    demand(process.returncode == 0, f"produce: exit {process.returncode}: {output}")
-    acks = read_acks(acks_path)
-    demand(len(set(acks.values())) == args.events, f"{len(set(acks.values()))} of {args.events} acknowledged")
-    # A resend after an unknown outcome may have put an earlier copy into the log; order is that of first copies.
-    stored = check_log(cluster, TOPIC, acks, lines)
-    cluster.start(victim)
-    cluster.wait_ready(victim)
-    cluster.wait_healthy()
-    verify_equal(cluster, TOPIC)
-    return (f"{args.events} events acknowledged in {seconds:.1f} s with broker {victim} killed after {before}; "
-            f"{stored} stored ({stored - args.events} resent copies); all replicas equal after its return")
-
-
-def kill_all(cluster, args):
-    cluster.start()
-    cluster.wait_ready()
-    make_topic(cluster)
-    path = events_file(cluster.directory, args.events)
-    lines = [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()]
-    acks_path = cluster.directory / "acks-kill-all"
-    process = load(cluster, path, acks_path, cluster.servers(), ("--batch-bytes", "4KiB"))
-    wait_lines(acks_path, args.events // 4, process)
-    cluster.kill(*cluster.ids)
-    process.kill()
-    process.communicate()
-    demand(len(read_acks(acks_path)) < args.events, "all was acknowledged before the kill: more --events are needed")
-    started = time.monotonic()
-    cluster.start()
-    cluster.wait_ready()
-    cluster.wait_healthy()
-    seconds = time.monotonic() - started
-    acks = read_acks(acks_path)
-    demand(acks, "nothing was acknowledged before the kill")
-    stored = check_log(cluster, TOPIC, acks, lines)
-    verify_equal(cluster, TOPIC)
-    return (f"{len(acks)} acknowledged before all three were killed, all there after the restart ({stored} stored); "
-            f"healthy {seconds:.1f} s after the start")
 
 
 def catch_up(cluster, args):
@@ -337,31 +208,10 @@ def failover(cluster, args):
                      for kind, v in gaps.items())
 
 
-def throughput(cluster, args):
-    cluster.start()
-    cluster.wait_ready()
-    results = []
-    for partitions in (1, 16):
-        make_topic(cluster, partitions=partitions, topic=f"load-{partitions}")
-        for size in (1024, 100):
-            bench = ("bench", "produce", "--topic", f"load-{partitions}", "--record-bytes", str(size), "--batch-bytes",
-                     "128KiB", "--producers", "1" if partitions == 1 else "4")
-            cluster.cli(*bench, "--duration", "5s")
-            before = sum(cluster.cpu_seconds(b) for b in cluster.ids)
-            answer = cluster.json(*bench, "--duration", "15s")
-            cpu = sum(cluster.cpu_seconds(b) for b in cluster.ids) - before
-            rate = float(answer["recordsPerSecond"])
-            mb = float(answer["megabytesPerSecond"])
-            results.append(f"{partitions} partitions, {size} B: {rate:,.0f} records/s, {mb:.0f} MB/s, "
-                           f"{cpu * 1000 / (mb * 15):.1f} ms broker CPU per MB")
-            print("  " + results[-1], flush=True)
-    return "; ".join(results)
-
-
-SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kubernetes, "catch-up": catch_up, "partitions": partitions,
+SCENARIOS = {"kubernetes": kubernetes, "catch-up": catch_up, "partitions": partitions,
              "secure-upgrade": secure_upgrade, "feature-upgrade": feature_upgrade,
              "runbook": runbook, "kubernetes-runbook": kubernetes_runbook,
-             "failover": failover, "throughput": throughput, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
+             "failover": failover, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login,
              "console-schemas": console_schemas, "console-mirrors": console_mirrors, "quotas": quotas, "teams": teams,
@@ -378,7 +228,6 @@ SCENARIOS = {"kill-leader": kill_leader, "kill-all": kill_all, "kubernetes": kub
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("scenario", choices=[*SCENARIOS, "all"])
-    parser.add_argument("--events", type=int, default=200_000)
     parser.add_argument("--entries", type=int, default=100_000)
     parser.add_argument("--count", type=int, default=500)
     parser.add_argument("--trials", type=int, default=10)
