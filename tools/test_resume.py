@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How the long run resumes, in a small checkout with shell commands as parts. test_parts.py runs these tests too."""
+"""How the long run resumes and records its passes, in a small checkout with shell commands as parts. test_parts.py runs these tests too."""
 
 import fcntl
 import json
@@ -14,9 +14,9 @@ import tempfile
 import unittest
 import unittest.mock
 
-from progress import Progress
-from resume import LOCK, PROGRESS, main
-from source_tree import read_tree
+from passed import LastPass
+from resume import LOCK, PROGRESS, main, time_left
+from source_tree import PASSED, read_tree
 
 HANG_SECONDS = 120
 
@@ -45,10 +45,24 @@ class ResumeTest(unittest.TestCase):
         # A hook's GIT_DIR would lead git to the real checkout.
         environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
         self.enterContext(unittest.mock.patch.dict(os.environ, environment, clear=True))
-        self.shell("git init -q --template=; mkdir target; echo target >.gitignore; echo one >source; git add -A")
+        self.shell("git init -q --template=; mkdir target testing; echo target >.gitignore; echo one >source; git add -A")
 
     def shell(self, script: str) -> None:
         subprocess.run(["sh", "-ec", script], cwd=self.top, check=True, timeout=HANG_SECONDS)
+
+    def commit(self, script: str = ":") -> str:
+        settings = "-c user.name=a -c user.email=a@example.org -c commit.gpgsign=false"
+        self.shell(f"{script}; git add -A; git {settings} commit -qm a --allow-empty")
+        return subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=self.top, text=True)[:12]
+
+    def write_passes(self, *passes: tuple[str, str, int, int]) -> None:
+        """Each has a part, a commit, a year and seconds."""
+        lines = [f"{name}\t{commit}\t{year}-01-01T00:00:00Z\t{seconds}\n" for name, commit, year, seconds in passes]
+        (self.top / PASSED).write_text("".join(lines))
+
+    def recorded(self) -> list[list[str]]:
+        """The part and the commit of each line."""
+        return [line.split("\t")[:2] for line in (self.top / PASSED).read_text().splitlines() if not line.startswith("#")]
 
     def long_run(self, *words: str, **scripts: str) -> str:
         """Returns the steps that ran."""
@@ -112,6 +126,7 @@ class ResumeTest(unittest.TestCase):
         self.assertEqual(self.row("b"), ["passed", "5"])
 
     def test_another_tree_runs_everything_and_knows_the_times(self) -> None:
+        self.commit()
         self.long_run("a", "b")
         self.assertIn("time left: unknown for 2 parts", self.output)
         self.shell("echo two >source")
@@ -147,7 +162,7 @@ class ResumeTest(unittest.TestCase):
     def test_a_damaged_file_is_reported_and_replaced(self) -> None:
         self.long_run("a")
         whole = (self.top / PROGRESS).read_text()
-        wrong: list[dict[str, object]] = [{"seed": "x"}, {"passes": []}, {"seconds": {}}, {"seconds": {"a": None}}]
+        wrong: list[dict[str, object]] = [{"seed": "x"}, {"passes": []}, {"misses": {"a": None}}, {"passes": {"a": [1, "", "", "", None]}}]
         for damaged in (whole[:-9], "[]", *(json.dumps({**json.loads(whole), **fields}) for fields in wrong)):
             (self.top / PROGRESS).write_text(damaged)
             self.assertEqual(self.long_run("a"), "build a", damaged)
@@ -160,6 +175,74 @@ class ResumeTest(unittest.TestCase):
         self.assertEqual(self.long_run("--again", a="exit 1"), "build a b c")
         self.assertIn("cannot be written", self.output)
         self.assertEqual(self.long_run("a"), "build a")
+
+    def test_only_passes_are_recorded_and_the_record_is_no_source(self) -> None:
+        first = self.commit()
+        self.write_passes(("gone", first, 2001, 1), ("b", "0" * 12, 2001, 1), ("b", "1" * 12, 2000, 1))
+        self.assertEqual(self.long_run("c", "b", "a", b="exit 11"), "build c b a")
+        self.assertEqual(self.recorded(), [["a", first], ["b", "0" * 12], ["c", first]])
+        second = self.commit()
+        self.assertEqual(self.long_run(), "build b")
+        self.assertEqual(self.recorded(), [["a", first], ["b", second], ["c", first]])
+
+    def test_a_pass_on_changed_sources_counts_only_for_a_commit_of_those_changes(self) -> None:
+        for change in ("echo two >source", "touch new"):
+            self.commit("rm -f testing/*")
+            self.shell(change)
+            self.long_run("a")
+            self.assertFalse((self.top / PASSED).exists())
+            commit = self.commit()
+            self.assertEqual((self.long_run("a"), self.recorded()), ("", [["a", commit]]))
+
+    def test_a_pass_after_a_change_during_the_run_is_not_recorded(self) -> None:
+        commit = self.commit()
+        self.long_run(b="echo two >source")
+        self.assertEqual(self.recorded(), [["a", commit]])
+
+    def test_a_damaged_record_is_reported_and_kept(self) -> None:
+        self.commit()
+        self.assertEqual((self.long_run(a=f"echo ======= >{PASSED}"), self.code), ("build a b c", 0))
+        self.assertIn("cannot be updated", self.output)
+        self.assertEqual((self.long_run("--again"), self.code, self.recorded()), ("", 1, [["======="]]))
+        self.assertIn("line 1 of testing/passed.tsv", self.output)
+        self.shell(f"rm {PASSED}")
+        self.assertEqual((self.long_run(), len(self.recorded())), ("", 3))
+
+    def test_the_list_marks_each_part_without_a_pass_after_the_newest_release(self) -> None:
+        older, release = self.commit(), self.commit()
+        for version, commit in (("0.9.0", older), ("0.10.0", release)):
+            self.shell(f"mkdir -p testing/compat/{version}")
+            (self.top / "testing/compat" / version / "release.json").write_text(json.dumps({"commit": commit}))
+        later = self.commit()
+        self.write_passes(("a", later, 2001, 90), ("b", release, 2001, 6))
+        self.long_run("--list")
+        self.assertRegex(self.output, rf"\na +{later} 2001-01-01  1.5 min, 0 commits ago .*\nb +stale .* 1 commit ago .*\nc +stale +never ")
+        self.assertRegex(self.output, r"stale: 2 of 3 parts, .* 0.10.0\n$")
+        self.write_passes(("a", "0" * 12, 2001, 90))
+        self.long_run("--list")
+        self.assertRegex(self.output, r"\na +stale .* not in this history ")
+
+    def test_the_oldest_run_first_and_a_part_that_does_not_fit_does_not_count(self) -> None:
+        commit = self.commit()
+        self.write_passes(("a", commit, 2002, 60), ("b", commit, 2001, 7200))
+        self.assertEqual((self.long_run("b", "--oldest", "60"), self.code), ("", 11))
+        self.assertEqual((self.long_run("--oldest", "60"), self.code), ("build c a", 0))
+        self.assertIn("too short for 1 part", self.output)
+        self.assertEqual(self.long_run("a", "b", "--again", "--oldest", "600"), "build b a")
+
+    def test_a_part_that_does_not_pass_runs_once_and_then_waits_for_the_others(self) -> None:
+        commit = self.commit()
+        self.write_passes(("b", commit, 2002, 1), ("c", commit, 2001, 1))
+        self.assertEqual((self.long_run("a", "--oldest", "60", a="exit 11"), self.code), ("build a", 11))
+        self.commit("echo two >source")
+        self.assertEqual((self.long_run("--oldest", "60", a="exit 1"), self.code), ("build c b a", 1))
+
+    def test_the_time_that_a_part_has_taken_is_not_left_for_the_next(self) -> None:
+        self.write_passes(*((name, "0" * 12, 2001, 60) for name in "abc"))
+        # The clock shows one hour for each step that has run.
+        with unittest.mock.patch("resume.time") as clock:
+            clock.monotonic = lambda: 3600 * len((self.top / "target/ran").read_text().split())
+            self.assertEqual((self.long_run("--oldest", "150"), self.code), ("build a b", 0))
 
     def digest_after(self, script: str) -> str:
         self.shell(script)
@@ -182,8 +265,8 @@ class ResumeTest(unittest.TestCase):
 
 class TimeLeftTest(unittest.TestCase):
     def test_it_is_the_sum_of_the_measured_times_and_guesses_no_others(self) -> None:
-        progress = Progress(None, 0, seconds={"a": 600, "b": 90, "c": 6000})
-        self.assertEqual([progress.time_left(names) for names in (["a", "b"], ["a", "x", "y"], ["x"])], [
+        last = {name: LastPass("", "", seconds) for name, seconds in {"a": 600, "b": 90, "c": 6000}.items()}
+        self.assertEqual([time_left(names, last) for names in (["a", "b"], ["a", "x", "y"], ["x"])], [
             "time left: about 12 minutes for 2 parts",
             "time left: about 10 minutes for 1 part, and unknown for 2 parts without a measured time",
             "time left: unknown for 1 part without a measured time"])

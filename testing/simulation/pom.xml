@@ -34,7 +34,27 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <excludedGroups>long-run</excludedGroups>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
+    <!-- For the part simulator-tests of tools/long-run: of the tests that -Dtest names, Surefire runs those that Failsafe leaves out. -->
+    <profile>
+      <id>long-run</id>
+      <properties>
+        <groups>long-run</groups>
+        <failIfNoTests>true</failIfNoTests>
+        <surefire.failIfNoSpecifiedTests>true</surefire.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
     <!-- The contract of a store as tests, and crashes of the real one. Without tests there is no such jar, and Maven
          would look for it even so. -->
     <profile>

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Each kind on a real cluster: it begins, ends, and the cluster heals. */
 @Order(1)
 @Tag("integration")
+@Tag("long-run")
 class EveryKindTest {
   private static final long LENGTH_NANOS = 20_000_000_000L;
   private static final Intensity SOME = new Intensity(1, 12, 30, false);

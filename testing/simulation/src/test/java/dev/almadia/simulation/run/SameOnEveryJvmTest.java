@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Order(1)
 @Tag("integration")
+@Tag("long-run")
 class SameOnEveryJvmTest {
   private static final int JAVA_MIN = 17;
   private static final String SEEDS = System.getProperty("almadia.jvm.seeds", "1..4");

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("integration")
+@Tag("long-run")
 class CombinedScenarioTest {
   private static final int SEEDS_MAX = 30;
 
