@@ -646,6 +646,33 @@
         <skipITs>true</skipITs>
       </properties>
     </profile>
+    <!-- `mvn verify -DafterUnitTests` goes on where `mvn test` has ended. Without it Maven would compile again, because each module's
+         class path now has the jars of the others in place of their folders. -->
+    <profile>
+      <id>after-unit-tests</id>
+      <activation>
+        <property>
+          <name>afterUnitTests</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <skipMain>true</skipMain>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>true</skipTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Formatter check, Error Prone and NullAway. On unless -Dfast is given (the inner loop). -->
     <profile>
       <id>checks</id>

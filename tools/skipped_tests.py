@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the test reports of the last `mvn verify`. Prints where the time went, and names each skipped test with its reason.
+"""Reads the test reports of both tiers in the last build. Prints where the time went, and names each skipped test with its reason.
 
 Fails if a skipped test gave no reason, or if a tier has no reports.
 """
