@@ -14,6 +14,13 @@
   <name>Almadia deploy</name>
   <description>The distribution; beside it the container image, the compose file and the systemd unit.</description>
 
+  <properties>
+    <!-- The profiles below name the other platforms. -->
+    <protoc.os>linux</protoc.os>
+    <protoc.arch>x86_64</protoc.arch>
+    <protoc.directory>${project.basedir}/../clients/node/target/protoc-${protobuf.version}</protoc.directory>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.almadia</groupId>
@@ -27,6 +34,72 @@
 
   <build>
     <plugins>
+      <!-- The Node package's stubs need protoc and Google's protos. clients/node/generate.js also calls these executions by their ids. -->
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>protoc</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>com.google.protobuf</groupId>
+                  <artifactId>protoc</artifactId>
+                  <version>${protobuf.version}</version>
+                  <type>exe</type>
+                  <classifier>${protoc.os}-${protoc.arch}</classifier>
+                  <destFileName>protoc</destFileName>
+                </artifactItem>
+              </artifactItems>
+              <outputDirectory>${protoc.directory}</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>protoc-include</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>unpack</goal>
+            </goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>com.google.protobuf</groupId>
+                  <artifactId>protobuf-java</artifactId>
+                  <version>${protobuf.version}</version>
+                </artifactItem>
+              </artifactItems>
+              <includes>**/*.proto</includes>
+              <outputDirectory>${protoc.directory}/include</outputDirectory>
+              <markersDirectory>${protoc.directory}/include</markersDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- This plugin comes before the next one, whose execution check-parts reads the archive in the same phase. -->
+      <plugin>
+        <artifactId>maven-assembly-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>distribution</id>
+            <phase>package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <finalName>almadia-${project.version}</finalName>
+              <appendAssemblyId>false</appendAssemblyId>
+              <tarLongFileMode>posix</tarLongFileMode>
+              <descriptors>
+                <descriptor>src/assembly/distribution.xml</descriptor>
+              </descriptors>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- rocksdbjni carries 15 native libraries, 92 MB, zstd-jni 17, and snappy-java 27; the distribution is for Linux and macOS on
            x86_64 and aarch64. -->
       <plugin>
@@ -40,6 +113,10 @@
             </goals>
             <configuration>
               <target>
+                <!-- The archive takes every jar of this folder, so those of earlier builds must go. RocksDB's is slow to make again. -->
+                <delete>
+                  <fileset dir="${project.build.directory}/trimmed" excludes="rocksdbjni-${rocksdb.version}.jar" erroronmissingdir="false"/>
+                </delete>
                 <zip destfile="${project.build.directory}/trimmed/rocksdbjni-${rocksdb.version}.jar"
                      modificationtime="${project.build.outputTimestamp}" whenempty="fail">
                   <zipfileset src="${org.rocksdb:rocksdbjni:jar}"
@@ -76,7 +153,6 @@
                   <sequential>
                     <local name="trimmed.jar"/>
                     <basename property="trimmed.jar" file="@{from}"/>
-                    <delete file="${project.build.directory}/trimmed/${trimmed.jar}"/>
                     <!-- The archive's gzip packs uncompressed classes better, because it sees many at once. -->
                     <zip destfile="${project.build.directory}/trimmed/${trimmed.jar}" compress="false"
                          modificationtime="${project.build.outputTimestamp}" whenempty="fail">
@@ -95,7 +171,7 @@
               </target>
             </configuration>
           </execution>
-          <!-- The broker needs only Java, so a machine without npm gets an archive without the Node package. deploy/check demands it. -->
+          <!-- The broker needs only Java, so a machine without npm gets an archive without the Node package. -->
           <execution>
             <id>node-package</id>
             <phase>prepare-package</phase>
@@ -113,39 +189,72 @@
                   <arg value="${project.basedir}/../clients/build"/>
                   <arg value="${project.build.directory}/node"/>
                 </exec>
-                <!-- Level error is the one that `mvn -q` shows. It does not fail the build. -->
-                <condition property="node.isLeftOut">
-                  <resourcecount count="0">
-                    <fileset dir="${project.build.directory}/node" includes="*.tgz"/>
-                  </resourcecount>
-                </condition>
-                <echo xmlns:if="ant:if" if:set="node.isLeftOut" level="error"
-                      message="The archive is built without the Node package, which needs bash, npm, protoc and Python; see deploy/target/node.log"/>
               </target>
             </configuration>
           </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-assembly-plugin</artifactId>
-        <executions>
+          <!-- An incomplete archive does not fail the build, but the build's last line names it. tools/release and deploy/check fail. -->
           <execution>
-            <id>distribution</id>
+            <id>check-parts</id>
             <phase>package</phase>
             <goals>
-              <goal>single</goal>
+              <goal>run</goal>
             </goals>
             <configuration>
-              <finalName>almadia-${project.version}</finalName>
-              <appendAssemblyId>false</appendAssemblyId>
-              <tarLongFileMode>posix</tarLongFileMode>
-              <descriptors>
-                <descriptor>src/assembly/distribution.xml</descriptor>
-              </descriptors>
+              <target xmlns:unless="ant:unless">
+                <exec executable="sh" failifexecutionfails="false" outputproperty="parts.output">
+                  <arg value="-c"/>
+                  <arg value='"$0" "$1" || true'/>
+                  <arg value="${project.basedir}/check-parts"/>
+                  <arg value="${project.build.directory}/almadia-${project.version}.tar.gz"/>
+                </exec>
+                <condition property="parts.verdict" value="${parts.output}"
+                           else="THE ARCHIVE IS INCOMPLETE. It lacks the Node package: there is no shell. Install bash, and build again.">
+                  <and>
+                    <isset property="parts.output"/>
+                    <length string="${parts.output}" when="greater" length="0"/>
+                  </and>
+                </condition>
+                <condition property="parts.areAllThere">
+                  <equals arg1="${parts.verdict}" arg2="The archive is whole."/>
+                </condition>
+                <echo level="info" message="${parts.verdict}"/>
+                <sequential unless:set="parts.areAllThere">
+                  <mkdir dir="${project.build.directory}/tasks"/>
+                  <javac srcdir="${project.basedir}/src/build/java" destdir="${project.build.directory}/tasks" fork="true"
+                         includeantruntime="false"/>
+                  <taskdef name="last-line" classname="LastLine" classpath="${project.build.directory}/tasks"/>
+                  <last-line text="${parts.verdict}"/>
+                </sequential>
+              </target>
             </configuration>
           </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>macos</id>
+      <activation>
+        <os>
+          <family>mac</family>
+        </os>
+      </activation>
+      <properties>
+        <protoc.os>osx</protoc.os>
+      </properties>
+    </profile>
+    <profile>
+      <id>aarch64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <protoc.arch>aarch_64</protoc.arch>
+      </properties>
+    </profile>
+  </profiles>
 </project>
