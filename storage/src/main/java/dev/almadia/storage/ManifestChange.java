@@ -20,7 +20,7 @@ import java.util.TreeMap;
 record ManifestChange(
     int family,
     List<Long> deleted,
-    List<Manifest.Table> added,
+    List<RocksManifest.Table> added,
     long following,
     boolean hasFileCounter) {
   private static final int COMPARATOR = 1;
@@ -50,7 +50,7 @@ record ManifestChange(
     ByteBuffer from = ByteBuffer.wrap(change);
     Map<Integer, Long> numbers = new TreeMap<>();
     List<Long> deleted = new ArrayList<>();
-    List<Manifest.Table> added = new ArrayList<>();
+    List<RocksManifest.Table> added = new ArrayList<>();
     while (from.hasRemaining()) {
       int tag = (int) Varints.get(from);
       switch (tag) {
@@ -86,9 +86,9 @@ record ManifestChange(
         numbers.containsKey(NEXT_FILE));
   }
 
-  private static Manifest.Table decodeTable(ByteBuffer from) {
-    Manifest.Table table =
-        new Manifest.Table(
+  private static RocksManifest.Table decodeTable(ByteBuffer from) {
+    RocksManifest.Table table =
+        new RocksManifest.Table(
             0,
             (int) Varints.get(from),
             Varints.get(from),
@@ -110,7 +110,7 @@ record ManifestChange(
     return into.toByteArray();
   }
 
-  static byte[] addTable(Manifest.Table table) {
+  static byte[] addTable(RocksManifest.Table table) {
     ByteArrayOutputStream into = new ByteArrayOutputStream();
     Varints.put(
         into, FAMILY, table.family(), NEW_FILE, table.level(), table.number(), table.bytes());

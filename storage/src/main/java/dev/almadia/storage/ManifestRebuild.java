@@ -44,16 +44,17 @@ final class ManifestRebuild {
 
   /** Returns the names of the table files that it cannot use. */
   static List<String> run(Path store, StoreOptions sizes) throws IOException, RocksDBException {
-    NavigableMap<Long, Path> files = Manifest.tableFiles(store);
+    NavigableMap<Long, Path> files = RocksManifest.tableFiles(store);
     long number = 1 + (files.isEmpty() ? 0 : files.lastKey());
-    for (Map.Entry<Long, Path> former : Manifest.numbered(store, Manifest.PREFIX, "").entrySet()) {
+    for (Map.Entry<Long, Path> former :
+        RocksManifest.numbered(store, RocksManifest.PREFIX, "").entrySet()) {
       number = Math.max(number, former.getKey() + 1);
       files.keySet().removeAll(obsoleteBy(former.getValue()));
     }
-    List<Manifest.Table> found = new ArrayList<>();
+    List<RocksManifest.Table> found = new ArrayList<>();
     List<String> unusable = new ArrayList<>();
     for (Map.Entry<Long, Path> file : files.entrySet()) {
-      Manifest.Table table = TableBounds.read(file.getValue(), file.getKey());
+      RocksManifest.Table table = TableBounds.read(file.getValue(), file.getKey());
       if (table == null) {
         unusable.add(file.getValue().getFileName().toString());
       } else {
@@ -61,7 +62,7 @@ final class ManifestRebuild {
       }
     }
     List<String> families = familiesOf(store, found);
-    List<Manifest.Table> tables = new ArrayList<>();
+    List<RocksManifest.Table> tables = new ArrayList<>();
     List<byte[]> changes = new ArrayList<>();
     for (int family = 0; family < families.size(); family++) {
       if (family > 0) {
@@ -73,9 +74,9 @@ final class ManifestRebuild {
     changes.add(
         ManifestChange.setCounters(
             number + 1,
-            1 + tables.stream().mapToLong(Manifest.Table::lastSequence).max().orElse(0)));
-    Manifest.write(
-        store.resolve(String.format(Locale.ROOT, "%s%06d", Manifest.PREFIX, number)), changes);
+            1 + tables.stream().mapToLong(RocksManifest.Table::lastSequence).max().orElse(0)));
+    RocksManifest.write(
+        store.resolve(String.format(Locale.ROOT, "%s%06d", RocksManifest.PREFIX, number)), changes);
     compact(store, sizes, families, tables);
     return unusable;
   }
@@ -91,10 +92,10 @@ final class ManifestRebuild {
     return obsolete;
   }
 
-  private static List<String> familiesOf(Path store, List<Manifest.Table> tables)
+  private static List<String> familiesOf(Path store, List<RocksManifest.Table> tables)
       throws IOException {
     int fixed = FIXED_FAMILIES.size();
-    int logs = Manifest.familiesByOptions(store) - fixed;
+    int logs = RocksManifest.familiesByOptions(store) - fixed;
     if (logs < 1
         || tables.stream()
             .anyMatch(
@@ -113,17 +114,17 @@ final class ManifestRebuild {
   }
 
   /** A family's files; those that overlap another one stay in level 0. */
-  private static List<Manifest.Table> withLevels(List<Manifest.Table> all, int family) {
+  private static List<RocksManifest.Table> withLevels(List<RocksManifest.Table> all, int family) {
     Comparator<byte[]> order = Comparator.comparing(TableBounds::userKey, Arrays::compareUnsigned);
-    List<Manifest.Table> sorted =
+    List<RocksManifest.Table> sorted =
         all.stream()
             .filter(table -> table.family() == family)
-            .sorted(Comparator.comparing(Manifest.Table::smallest, order))
+            .sorted(Comparator.comparing(RocksManifest.Table::smallest, order))
             .toList();
-    List<Manifest.Table> placed = new ArrayList<>();
+    List<RocksManifest.Table> placed = new ArrayList<>();
     byte[] reached = new byte[Long.BYTES];
     for (int i = 0; i < sorted.size(); i++) {
-      Manifest.Table table = sorted.get(i);
+      RocksManifest.Table table = sorted.get(i);
       boolean overlaps =
           order.compare(table.smallest(), reached) <= 0
               || (i + 1 < sorted.size()
@@ -135,10 +136,11 @@ final class ManifestRebuild {
   }
 
   private static void compact(
-      Path store, StoreOptions sizes, List<String> families, List<Manifest.Table> tables)
+      Path store, StoreOptions sizes, List<String> families, List<RocksManifest.Table> tables)
       throws RocksDBException {
-    List<Manifest.Table> overlapping = tables.stream().filter(table -> table.level() == 0).toList();
-    RepairFiles.checkRoom(store, overlapping.stream().mapToLong(Manifest.Table::bytes).sum());
+    List<RocksManifest.Table> overlapping =
+        tables.stream().filter(table -> table.level() == 0).toList();
+    RepairFiles.checkRoom(store, overlapping.stream().mapToLong(RocksManifest.Table::bytes).sum());
     RocksLibrary.load();
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try (Cache cache = new LRUCache(sizes.blockCacheBytes());

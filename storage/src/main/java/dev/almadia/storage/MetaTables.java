@@ -33,8 +33,8 @@ final class MetaTables {
    *
    * @throws StoreException WRONG_DIRECTORY
    */
-  MetaTables(DataDirectory directory, Manifest manifest) throws IOException {
-    for (Manifest.Table table : newestFirst(manifest)) {
+  MetaTables(DataDirectory directory, RocksManifest manifest) throws IOException {
+    for (RocksManifest.Table table : newestFirst(manifest)) {
       Path file = manifest.pathOf(table.number());
       TableFile content =
           new TableFile(
@@ -56,11 +56,11 @@ final class MetaTables {
   }
 
   /** Of two files with the same key, the earlier one has the newer row. */
-  static List<Manifest.Table> newestFirst(Manifest manifest) {
+  static List<RocksManifest.Table> newestFirst(RocksManifest manifest) {
     return manifest.tables().stream()
         .filter(table -> table.family() == RocksFiles.META)
         .sorted(
-            Comparator.comparingInt(Manifest.Table::level)
+            Comparator.comparingInt(RocksManifest.Table::level)
                 .thenComparingLong(table -> -table.lastSequence()))
         .toList();
   }

@@ -103,7 +103,7 @@ public final class RepairingLogStore implements LogStore {
   private static List<Long> findDamaged(DataDirectory directory) {
     Path folder = Recovery.storeOf(directory);
     try {
-      return TableBounds.damaged(Manifest.tableFiles(folder).values().stream());
+      return TableBounds.damaged(RocksManifest.tableFiles(folder).values().stream());
     } catch (IOException e) {
       throw new StoreException(Reason.IO, "cannot list " + folder + ": " + e, e);
     }

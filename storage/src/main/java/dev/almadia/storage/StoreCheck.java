@@ -20,7 +20,7 @@ final class StoreCheck {
   private static final Logger LOG = LoggerFactory.getLogger(StoreCheck.class);
 
   private final Path store;
-  private final Manifest manifest;
+  private final RocksManifest manifest;
   private final JournalScan journal;
 
   /**
@@ -33,7 +33,7 @@ final class StoreCheck {
     store = Recovery.storeOf(directory);
     long markedRound =
         SyncedMark.read(Recovery.markOf(directory), Recovery.incarnationOf(directory));
-    manifest = Manifest.read(store);
+    manifest = RocksManifest.read(store);
     MetaTables meta = new MetaTables(directory, manifest);
     StoreException loss = meta.loss();
     if (loss != null && (readsGroups || meta.lacksStamp())) {

@@ -48,7 +48,7 @@ final class StoreSalvage {
               + (unusable.isEmpty() ? "" : ", without the unfinished or damaged " + unusable));
 
       // A crash may have left a flush with the files of only some families.
-      journal = scanAll(salvageMeta(Manifest.read(copies.storeCopy())));
+      journal = scanAll(salvageMeta(RocksManifest.read(copies.storeCopy())));
       hasOldRows |= !unusable.isEmpty();
     }
     if (journal.damage() != null) {
@@ -59,9 +59,9 @@ final class StoreSalvage {
 
   /** Returns null if the manifest must be rebuilt. */
   private @Nullable JournalScan tryManifest() throws IOException {
-    Manifest manifest;
+    RocksManifest manifest;
     try {
-      manifest = Manifest.read(copies.storeCopy());
+      manifest = RocksManifest.read(copies.storeCopy());
     } catch (StoreException e) {
       note(e);
       return null;
@@ -81,7 +81,7 @@ final class StoreSalvage {
    * Takes the files of meta off the manifest, because RocksDB may refuse them. Their rows are
    * written anew.
    */
-  private MetaTables salvageMeta(Manifest manifest) throws IOException {
+  private MetaTables salvageMeta(RocksManifest manifest) throws IOException {
     MetaTables meta = new MetaTables(directory, manifest);
     StoreException loss = meta.loss();
     if (loss != null) {

@@ -31,7 +31,7 @@ final class TableBounds {
   private TableBounds() {}
 
   /** Describes a file, in level 0; null if it is unfinished or damaged. */
-  static Manifest.@Nullable Table read(Path file, long number) throws IOException {
+  static RocksManifest.@Nullable Table read(Path file, long number) throws IOException {
     RocksLibrary.load();
     try (Options options = new Options();
         SstFileReader reader = new SstFileReader(options)) {
@@ -66,7 +66,7 @@ final class TableBounds {
     }
   }
 
-  private static Manifest.Table parse(DeviceBytes file, long number) throws IOException {
+  private static RocksManifest.Table parse(DeviceBytes file, long number) throws IOException {
     TableBlocks table = new TableBlocks(file);
     Map<String, ByteBuffer> blocks = byName(table.list());
     Map<String, ByteBuffer> properties = byName(table.rowsAt(valueOf(blocks, "properties")));
@@ -85,7 +85,7 @@ final class TableBounds {
     }
     long sequence = Varints.get(valueOf(properties, "key.largest.seqno"));
     // Among equal keys a higher sequence number comes first.
-    return new Manifest.Table(
+    return new RocksManifest.Table(
         (int) Varints.get(valueOf(properties, "column.family.id")),
         0,
         number,

@@ -191,7 +191,7 @@ class StoreCheckTest {
       flush(store);
     }
     releaseJournal(image.root());
-    Manifest manifest = Manifest.read(image.store());
+    RocksManifest manifest = RocksManifest.read(image.store());
     Path newest = manifest.pathOf(MetaTables.newestFirst(manifest).get(0).number());
     Image.blank(newest, 0, 512);
 
@@ -222,7 +222,7 @@ class StoreCheckTest {
       flush(store);
     }
     releaseJournal(image.root());
-    Manifest manifest = Manifest.read(image.store());
+    RocksManifest manifest = RocksManifest.read(image.store());
     MetaTables.newestFirst(manifest)
         .forEach(table -> Image.blank(manifest.pathOf(table.number()), 0, (int) table.bytes()));
 

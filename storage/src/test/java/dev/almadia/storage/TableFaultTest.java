@@ -173,7 +173,8 @@ class TableFaultTest {
     }
     assertCorrupt(() -> RocksLogStore.open(noTable.root(), StoreOptions.small()), "does not open");
     Image noManifest = image.copy("no-manifest");
-    for (Path manifest : Manifest.numbered(noManifest.store(), Manifest.PREFIX, "").values()) {
+    for (Path manifest :
+        RocksManifest.numbered(noManifest.store(), RocksManifest.PREFIX, "").values()) {
       Files.delete(manifest);
     }
     assertCorrupt(

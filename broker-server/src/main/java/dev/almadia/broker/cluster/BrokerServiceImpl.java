@@ -74,7 +74,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final RecoveryRecords records;
   private final CoordinatorTopic coordinators;
   private final RetentionImpacts impacts;
-  private final Admissions admissions;
+  private final JoinRequests joinRequests;
   private final SegmentJobs segments;
   private final StoreMarking marking;
 
@@ -98,7 +98,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     this.impacts =
         new RetentionImpacts(
             parts.context(), parts.router(), parts.forwarder(), parts.partitions());
-    this.admissions = new Admissions(parts);
+    this.joinRequests = new JoinRequests(parts);
   }
 
   @Override
@@ -115,10 +115,10 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
             new MetadataChange<>(
                 BrokerServiceGrpc.getRegisterBrokerMethod(),
                 request,
-                image -> admissions.register(image, request.getBroker()),
+                image -> joinRequests.register(image, request.getBroker()),
                 isRepeated,
                 false,
-                (image, command, index) -> Admissions.responseTo(request.getBroker(), image),
+                (image, command, index) -> JoinRequests.responseTo(request.getBroker(), image),
                 (image, answer) -> {
                   BrokerImage known = image.brokers().get(request.getBroker().getBrokerId());
                   return known != null
@@ -170,7 +170,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   @Override
   public void askCluster(AskClusterRequest request, StreamObserver<AskClusterResponse> out) {
     PeerIdentity.checkCaller(request.getBrokerId()).require();
-    Answers.send(out, admissions.answer(request));
+    Answers.send(out, joinRequests.answer(request));
   }
 
   @Override

@@ -213,7 +213,7 @@ final class LetterStore {
                 broker
                     .readPool()
                     .supply(() -> parse(log, request, fetched.response()))
-                    .whenComplete(Cleanup.of((parsed, thrown) -> fetched.lease().release())))
+                    .whenComplete(Cleanup.of((parsed, thrown) -> fetched.buffers().release())))
         .exceptionallyCompose(
             thrown -> {
               // Retention has moved since the log was opened, or letters were given up.

@@ -4,7 +4,7 @@ package dev.almadia.kafka.data;
 import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.partition.kafka.FetchMemory;
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.kafka.api.RequestContext;
 import java.util.List;
@@ -58,7 +58,7 @@ final class ResponseMemory {
     private long ownBytes;
     private long paceBytes = Integer.MAX_VALUE;
     private long readyNanos;
-    private List<Lease> leases = List.of();
+    private List<PooledBuffers> buffers = List.of();
     private boolean takesFiles;
 
     void begin(String caller, FairShares.Holding ofResponse) {
@@ -82,9 +82,9 @@ final class ResponseMemory {
     }
 
     @Override
-    public void own(List<Lease> ofResponse) {
+    public void own(List<PooledBuffers> ofResponse) {
       synchronized (ResponseMemory.this) {
-        leases = ofResponse;
+        buffers = ofResponse;
       }
     }
 
@@ -112,13 +112,13 @@ final class ResponseMemory {
     boolean tryHold(long readBytes) {
       synchronized (ResponseMemory.this) {
         // Converted records lie beside the arrays that they were read into.
-        long heapBytes = readBytes + leases.stream().mapToLong(Lease::bytes).sum();
+        long heapBytes = readBytes + buffers.stream().mapToLong(PooledBuffers::bytes).sum();
         boolean fits = holding.trySet(heapBytes) || readBytes == 0;
         if (fits) {
           count(readBytes);
         } else {
           hold(0);
-          releaseLeases();
+          releaseBuffers();
         }
         readyNanos = nanoTime.getAsLong();
         return fits;
@@ -128,7 +128,7 @@ final class ResponseMemory {
     /** The response has left or was dropped, so its arrays go back to the pool. */
     void release() {
       synchronized (ResponseMemory.this) {
-        releaseLeases();
+        releaseBuffers();
         long tookNanos = nanoTime.getAsLong() - readyNanos;
         if (ownBytes > 0) {
           paceBytes =
@@ -140,9 +140,9 @@ final class ResponseMemory {
       }
     }
 
-    private void releaseLeases() {
-      leases.forEach(Lease::release);
-      leases = List.of();
+    private void releaseBuffers() {
+      buffers.forEach(PooledBuffers::release);
+      buffers = List.of();
     }
 
     private void hold(long bytes) {

@@ -3,7 +3,7 @@ package dev.almadia.broker.coordinator.session;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.partition.read.PartitionReader;
 import dev.almadia.internal.v1.OpaqueConsumeRecords;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
@@ -27,7 +27,7 @@ final class BufferedBatches {
    * @param recordsEnd offset after the last record
    * @param nextOffset start of the next piece, and the offset to commit once this one is processed
    * @param compaction has only the fields that tell of compaction
-   * @param lease to release once it is sent; that of the whole read if this is its last piece
+   * @param buffers to release once the piece is sent. The last piece has those of the whole read
    */
   record Piece(
       List<ByteString> batches,
@@ -36,19 +36,19 @@ final class BufferedBatches {
       long records,
       long bytes,
       OpaqueConsumeRecords compaction,
-      Lease lease) {}
+      PooledBuffers buffers) {}
 
   private final Deque<Batch> batches = new ArrayDeque<>();
   private final long nextOffset;
   private final OpaqueConsumeRecords compaction;
-  private final Lease lease;
+  private final PooledBuffers buffers;
   private final long heapBytes;
   private long bytes;
 
   /** Buffers a response that has at least one batch. */
-  BufferedBatches(OpaqueFetchResponse answer, Lease lease) {
-    this.lease = lease;
-    heapBytes = new PartitionReader.Fetched(answer, lease).heapBytes();
+  BufferedBatches(OpaqueFetchResponse answer, PooledBuffers buffers) {
+    this.buffers = buffers;
+    heapBytes = new PartitionReader.Fetched(answer, buffers).heapBytes();
     nextOffset = answer.getNextOffset();
     compaction =
         OpaqueConsumeRecords.newBuilder()
@@ -85,7 +85,7 @@ final class BufferedBatches {
         takenRecords,
         takenBytes,
         compaction,
-        batches.isEmpty() ? lease : Lease.NONE);
+        batches.isEmpty() ? buffers : PooledBuffers.NONE);
   }
 
   boolean isEmpty() {

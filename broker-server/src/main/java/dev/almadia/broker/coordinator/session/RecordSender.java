@@ -260,8 +260,8 @@ final class RecordSender {
       partition.updateHighWatermark(response.getHighWatermark());
       if (response.getBatchesCount() == 0) {
         partition.skipTo(response.getNextOffset());
-      } else if (!buffer(partition, new BufferedBatches(response, fetched.lease()))) {
-        fetched.lease().release();
+      } else if (!buffer(partition, new BufferedBatches(response, fetched.buffers()))) {
+        fetched.buffers().release();
         // Read again when there is room.
         waiting.add(partition);
         return;
@@ -380,7 +380,7 @@ final class RecordSender {
     partition.delivered(piece, context.nanoTime());
     delivered.increment((double) piece.records());
     outbox.sendNow(ConsumeResponses.records(partition, piece));
-    piece.lease().release();
+    piece.buffers().release();
   }
 
   /** Queues the partition's next piece, or starts its next read. */

@@ -2,7 +2,7 @@
 package dev.almadia.broker.partition.kafka;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.internal.v1.KafkaFileRange;
 import java.lang.management.ManagementFactory;
@@ -48,7 +48,8 @@ final class CheckedPieces {
 
   private record Start(Log log, long offset) {}
 
-  private record Piece(Lease.Place place, long nextOffset, long records, long checkedNanos) {}
+  private record Piece(
+      PooledBuffers.Place place, long nextOffset, long records, long checkedNanos) {}
 
   private final LongSupplier nanoTime;
   private final long bytesMax;
@@ -78,7 +79,8 @@ final class CheckedPieces {
         : 0;
   }
 
-  synchronized void add(Log log, long offset, long nextOffset, long records, Lease.Place place) {
+  synchronized void add(
+      Log log, long offset, long nextOffset, long records, PooledBuffers.Place place) {
     Start start = new Start(log, offset);
     Piece replaced = pieces.remove(start);
     pieces.put(start, new Piece(place, nextOffset, records, nanoTime.getAsLong()));
@@ -97,7 +99,7 @@ final class CheckedPieces {
     long records = 0;
     long foundBytes = 0;
     for (Piece piece = get(log, offset); piece != null; piece = get(log, offset)) {
-      Lease.Place place = piece.place();
+      PooledBuffers.Place place = piece.place();
       boolean fits =
           piece.nextOffset() <= range.endOffset() && foundBytes + place.bytes() <= range.bytesMax();
       Path file = fits ? place.file().lend() : null;

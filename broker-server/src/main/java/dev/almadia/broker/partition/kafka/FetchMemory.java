@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.kafka;
 
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import java.util.List;
 
 /** The memory of one Kafka fetch. One thread at a time. */
@@ -15,7 +15,7 @@ public interface FetchMemory {
   int reserve(int wantedBytes);
 
   /** Takes over the memory of the results, to release it when they are sent. */
-  void own(List<Lease> leases);
+  void own(List<PooledBuffers> buffers);
 
   /** Whether the response may have ranges of files in place of bytes. */
   default boolean takesFiles() {

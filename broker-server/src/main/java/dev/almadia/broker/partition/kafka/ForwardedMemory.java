@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.kafka;
 
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import java.util.List;
 
 /** The memory of one leader's part of a proxy's fetch. The proxy has bounded it. */
 final class ForwardedMemory implements FetchMemory {
-  private List<Lease> leases = List.of();
+  private List<PooledBuffers> buffers = List.of();
 
   @Override
   public int reserve(int wantedBytes) {
@@ -19,12 +19,12 @@ final class ForwardedMemory implements FetchMemory {
   }
 
   @Override
-  public void own(List<Lease> ofResults) {
-    leases = ofResults;
+  public void own(List<PooledBuffers> ofResults) {
+    buffers = ofResults;
   }
 
   /** What the results lie in, once the fetch is done. */
-  List<Lease> leases() {
-    return leases;
+  List<PooledBuffers> buffers() {
+    return buffers;
   }
 }

@@ -4,7 +4,7 @@ package dev.almadia.broker.partition.kafka;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.routing.Async;
@@ -94,7 +94,7 @@ public final class KafkaFetches {
         out,
         fetch(request, memory, CallContext.current(), broker.readPool().executor()),
         results -> FetchKafkaResponse.newBuilder().addAllResults(results).build(),
-        sent -> memory.leases().forEach(Lease::release));
+        sent -> memory.buffers().forEach(PooledBuffers::release));
   }
 
   /** The size of the records in these results. */
@@ -116,7 +116,8 @@ public final class KafkaFetches {
   }
 
   /** One leader's results, their positions in the request, and the memory that they lie in. */
-  private record Answer(List<Integer> items, List<KafkaReadResult> results, List<Lease> leases) {}
+  private record Answer(
+      List<Integer> items, List<KafkaReadResult> results, List<PooledBuffers> buffers) {}
 
   /** One fetch of a proxy. One step at a time. */
   private final class ProxiedFetch {
@@ -128,7 +129,7 @@ public final class KafkaFetches {
     private final Map<Integer, List<Integer>> byLeader = new TreeMap<>();
 
     private final List<KafkaReadResult> results;
-    private final List<Lease> leases = new ArrayList<>();
+    private final List<PooledBuffers> buffers = new ArrayList<>();
 
     private ProxiedFetch(
         FetchKafkaRequest request, FetchMemory memory, LocalKafkaFetch.Parts parts) {
@@ -162,15 +163,15 @@ public final class KafkaFetches {
                 // A waiting fetch holds no records, so those that were too few are read again.
                 results.replaceAll(
                     result -> result.toBuilder().clearPieces().clearAborted().build());
-                leases.forEach(Lease::release);
-                leases.clear();
+                buffers.forEach(PooledBuffers::release);
+                buffers.clear();
                 return bytes == 0
                     ? awaitFirst(context)
                     : awaitFirst(context).thenCompose(unused -> askAllNow(context));
               })
           .thenApply(
               all -> {
-                memory.own(leases);
+                memory.own(buffers);
                 return all;
               });
     }
@@ -195,7 +196,7 @@ public final class KafkaFetches {
 
     private List<KafkaReadResult> merge(List<Answer> answers) {
       for (Answer answer : answers) {
-        leases.addAll(answer.leases());
+        buffers.addAll(answer.buffers());
         for (int i = 0; i < answer.items().size(); i++) {
           results.set(answer.items().get(i), answer.results().get(i));
         }
@@ -234,20 +235,20 @@ public final class KafkaFetches {
         ForwardedMemory local = new ForwardedMemory();
         return new LocalKafkaFetch(parts, part, local, context)
             .start()
-            .thenApply(told -> new Answer(items, told, local.leases()));
+            .thenApply(told -> new Answer(items, told, local.buffers()));
       }
-      Lease lease = reads.partitions().newLease();
+      PooledBuffers buffers = reads.partitions().newBuffers();
       Context before = context.attach();
       try {
         return leaders
             .forwarder()
             .unary(
                 Forwarder.Destination.of(leader),
-                DataMethods.readingInto(DataMethods.FETCH_KAFKA, lease::take),
+                DataMethods.readingInto(DataMethods.FETCH_KAFKA, buffers::take),
                 part,
                 Forwarder.Effect.READ,
                 broker.deadlineAfter(part.getMaxWaitMs() + FORWARD_MARGIN_MS))
-            .thenApply(told -> new Answer(items, told.getResultsList(), List.of(lease)));
+            .thenApply(told -> new Answer(items, told.getResultsList(), List.of(buffers)));
       } finally {
         context.detach(before);
       }

@@ -6,7 +6,7 @@ import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.log.Conversions;
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.codec.kafka.KafkaBatch;
@@ -39,7 +39,7 @@ final class KafkaSink implements Scan.Sink {
 
   /** Hears of each piece that was read from a file and is the same for all consumers. */
   interface Listener {
-    void onChecked(Scan scan, long nextOffset, long records, Lease.Place place);
+    void onChecked(Scan scan, long nextOffset, long records, PooledBuffers.Place place);
   }
 
   KafkaSink(Conversions conversions, long topicId) {
@@ -93,10 +93,10 @@ final class KafkaSink implements Scan.Sink {
    * always read.
    */
   private void remember(StoredBatches.Stored stored, KafkaBatches.Piece piece, Scan scan) {
-    Lease.Place place =
+    PooledBuffers.Place place =
         piece.bytes().length() < CheckedPieces.PIECE_BYTES_MIN
             ? null
-            : scan.lease().placeOf(piece.bytes());
+            : scan.buffers().placeOf(piece.bytes());
     if (place != null && !KafkaBatches.isTransactional(stored) && !KafkaBatches.isMarker(stored)) {
       listener.onChecked(
           scan,

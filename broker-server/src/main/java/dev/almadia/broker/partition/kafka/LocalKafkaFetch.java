@@ -7,8 +7,8 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.segment.SegmentList;
-import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.partition.read.LeaderEndOffsets;
@@ -87,7 +87,7 @@ final class LocalKafkaFetch {
   private final List<KafkaReadResult> results = new ArrayList<>();
   private final Map<Long, Predicate<GroupView>> wakers = new LinkedHashMap<>();
   private final List<Runnable> traffic = new ArrayList<>();
-  private final List<Lease> leases = new ArrayList<>();
+  private final List<PooledBuffers> buffers = new ArrayList<>();
   private final List<CompletableFuture<?>> loads = new ArrayList<>();
   private long bytes;
   private int reservedBytes;
@@ -135,7 +135,7 @@ final class LocalKafkaFetch {
     }
     if (isDue || bytes >= request.getMinBytes() || isOver()) {
       traffic.forEach(Runnable::run);
-      memory.own(leases);
+      memory.own(buffers);
       done.complete(results);
       return;
     }
@@ -144,8 +144,8 @@ final class LocalKafkaFetch {
     results.clear();
     wakers.clear();
     traffic.clear();
-    leases.forEach(Lease::release);
-    leases.clear();
+    buffers.forEach(PooledBuffers::release);
+    buffers.clear();
     bytes = 0;
     reservedBytes = memory.reserve(0);
     CompletableFuture<Object> woken = new CompletableFuture<>();
@@ -271,7 +271,7 @@ final class LocalKafkaFetch {
                 checked.add(logOf(view, at.list()), at.nextOffset(), nextOffset, records, place));
     Scan scan =
         mayBlock
-            ? partition.scanLeased(view, range, sink)
+            ? partition.scanPooled(view, range, sink)
             : partition.scanCached(view, range, sink);
     if (scan == null) {
       resume(true);
@@ -285,11 +285,11 @@ final class LocalKafkaFetch {
     isFull = scan.bytes() >= leftBytes;
     isDue |= isFull;
     if (bytes > 0 && scan.bytes() > bytesMax) {
-      scan.lease().release();
+      scan.buffers().release();
       return withoutRecords(known, offset, view);
     }
     count(known, scan.records(), scan.bytes());
-    leases.add(scan.lease());
+    buffers.add(scan.buffers());
     cursors.remember(view.groupId(), scan.nextOffset(), scan.nextIndex());
 
     return reached(scan.nextOffset(), view, scan.list())

@@ -103,8 +103,8 @@ public final class LocalPartitions {
   }
 
   /** Pooled memory for the records of one read. */
-  public Lease newLease() {
-    return new Lease(arrays);
+  public PooledBuffers newBuffers() {
+    return new PooledBuffers(arrays);
   }
 
   /** The damaged entries of all local replicas, those of the metadata and coordinators too. */

@@ -68,11 +68,12 @@ final class LogReader {
   }
 
   Scan scan(GroupView view, SegmentList list, Scan.Range range, Scan.Sink sink) {
-    return scan(view, list, range, sink, Lease.NONE);
+    return scan(view, list, range, sink, PooledBuffers.NONE);
   }
 
-  Scan scan(GroupView view, SegmentList list, Scan.Range range, Scan.Sink sink, Lease lease) {
-    Scan scan = new Scan(range, sink, list, machine.kafka().aborted(), lease);
+  Scan scan(
+      GroupView view, SegmentList list, Scan.Range range, Scan.Sink sink, PooledBuffers buffers) {
+    Scan scan = new Scan(range, sink, list, machine.kafka().aborted(), buffers);
     // The list may be ahead of the view.
     long listedEnd = Math.min(list.endOffset(), view.highWatermark());
     segments.scan(scan, listedEnd);
@@ -110,7 +111,7 @@ final class LogReader {
 
   private void scanLog(GroupView view, Scan scan, Scan.Sink sink) {
     EntryBatches source =
-        new EntryBatches((from, to, bytesMax) -> entries(from, to, bytesMax, scan.lease()));
+        new EntryBatches((from, to, bytesMax) -> entries(from, to, bytesMax, scan.buffers()));
     // The entries between two releases are staged for later ones, or aborted. Where they are large,
     // a search for the next release costs less than reading them.
     boolean searches = machine.staged().summary().lastUsedIndex() >= view.firstIndex();
@@ -151,13 +152,13 @@ final class LogReader {
                 index,
                 onlyOne ? index : view.commitIndex(),
                 onlyOne ? 1 : scan.bytesToLoad(),
-                scan.lease());
+                scan.buffers());
     scan.take(entries, view.commitIndex(), source);
     Entry last = entries.get(entries.size() - 1);
     if (last.index() == scan.nextIndex()
         && last.index() <= view.commitIndex()
         && last.costBytes() >= SEARCH_BYTES_MIN) {
-      unfinished.keep(raftGroupId, kept != null ? kept : scan.lease().outliving(last));
+      unfinished.keep(raftGroupId, kept != null ? kept : scan.buffers().outliving(last));
     }
   }
 
@@ -295,10 +296,10 @@ final class LogReader {
   }
 
   private List<Entry> entries(long index, long toIndex, long bytesMax) {
-    return entries(index, toIndex, bytesMax, Lease.NONE);
+    return entries(index, toIndex, bytesMax, PooledBuffers.NONE);
   }
 
-  private List<Entry> entries(long index, long toIndex, long bytesMax, Lease lease) {
+  private List<Entry> entries(long index, long toIndex, long bytesMax, PooledBuffers buffers) {
     List<Entry> cached = broker.raft().cached(raftGroupId, index, bytesMax);
     if (!cached.isEmpty()) {
       return cached;
@@ -310,7 +311,7 @@ final class LogReader {
       throw new StoreException(
           StoreException.Reason.NOT_FOUND, "entry " + index + " is not on this disk yet");
     }
-    return reporting(() -> store.read(raftGroupId, index, lastIndex, bytesMax, lease));
+    return reporting(() -> store.read(raftGroupId, index, lastIndex, bytesMax, buffers));
   }
 
   /** The header of a committed entry, even if its payload is damaged. Read pool only. */

@@ -20,16 +20,16 @@ final class ObjectSource implements SegmentReader.Source {
   private final LocalSegments local;
   private final long raftGroupId;
   private final RangeCache.Stored object;
-  private final Lease lease;
+  private final PooledBuffers buffers;
 
   /** The end of the last read that was not of the index; 0 if there was none. */
   private long endPosition;
 
-  ObjectSource(LocalSegments local, long raftGroupId, Segment segment, Lease lease) {
+  ObjectSource(LocalSegments local, long raftGroupId, Segment segment, PooledBuffers buffers) {
     this.local = local;
     this.raftGroupId = raftGroupId;
     this.object = objectOf(segment);
-    this.lease = lease;
+    this.buffers = buffers;
   }
 
   private RangeCache.Stored objectOf(Segment segment) {
@@ -48,11 +48,11 @@ final class ObjectSource implements SegmentReader.Source {
 
   @Override
   public ByteSlice readBlocks(long position, int length) {
-    return ByteSlice.of(read(position, length, lease));
+    return ByteSlice.of(read(position, length, buffers));
   }
 
-  private ByteBuffer read(long position, int length, ReadBuffers buffers) {
-    ByteBuffer bytes = local.ranges.read(object, position, length, buffers);
+  private ByteBuffer read(long position, int length, ReadBuffers into) {
+    ByteBuffer bytes = local.ranges.read(object, position, length, into);
     endPosition = position + length < object.bytes() ? position + length : endPosition;
     return bytes;
   }

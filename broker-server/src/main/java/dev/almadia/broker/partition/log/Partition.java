@@ -236,9 +236,10 @@ public final class Partition {
     return segments.withList(list -> reader.scan(view, list, range, sink));
   }
 
-  /** As {@link #scan}, into pooled memory. The caller owns the scan's {@link Scan#lease}. */
-  public Scan scanLeased(GroupView view, Scan.Range range, Scan.Sink sink) {
-    Scan scan = segments.withList(list -> reader.scan(view, list, range, sink, shared.newLease()));
+  /** As {@link #scan}, into pooled memory. The caller owns the scan's {@link Scan#buffers}. */
+  public Scan scanPooled(GroupView view, Scan.Range range, Scan.Sink sink) {
+    Scan scan =
+        segments.withList(list -> reader.scan(view, list, range, sink, shared.newBuffers()));
     scan.shrink();
     return scan;
   }

@@ -138,7 +138,7 @@ public final class PartitionSegments {
               shelf().isOnlyUploaded(segment) ? local.ranges.windowBytes() : Long.MAX_VALUE);
       List<SegmentReader.Batch> batches;
       try {
-        batches = reads.batches(segment, scan.nextOffset(), bytesMax, scan.lease());
+        batches = reads.batches(segment, scan.nextOffset(), bytesMax, scan.buffers());
       } catch (BrokerException e) {
         if (scan.scannedBytes() == 0 && scan.losses().isEmpty()) {
           throw e;
@@ -280,7 +280,9 @@ public final class PartitionSegments {
   private StoredBatches.@Nullable Stored batchFrom(SegmentList list, long offset) {
     for (Segment segment : list.segments().subList(list.numberOf(offset), list.segments().size())) {
       List<SegmentReader.Batch> batches =
-          segment.getRecords() == 0 ? List.of() : reads.batches(segment, offset, 1, Lease.NONE);
+          segment.getRecords() == 0
+              ? List.of()
+              : reads.batches(segment, offset, 1, PooledBuffers.NONE);
       if (!batches.isEmpty()) {
         return StoredBatches.read(batches.get(0).bytes());
       }

@@ -88,7 +88,7 @@ public final class Scan {
   private final boolean mayBlock;
   private final SegmentList list;
   private final AbortedRanges aborted;
-  private final Lease lease;
+  private final PooledBuffers buffers;
   private final List<ByteString> batches = new ArrayList<>();
   private final List<LostRange> losses = new ArrayList<>();
   private long nextOffset;
@@ -102,14 +102,19 @@ public final class Scan {
   /** The batch says itself whether it is aborted, so no aborted range knows it. */
   private boolean carriesFate;
 
-  /** A scan without a lease may not block. */
-  Scan(Range range, Sink sink, SegmentList list, AbortedRanges aborted, @Nullable Lease lease) {
+  /** A scan whose buffers are null may not block. */
+  Scan(
+      Range range,
+      Sink sink,
+      SegmentList list,
+      AbortedRanges aborted,
+      @Nullable PooledBuffers buffers) {
     this.aborted = aborted;
     this.list = list;
     this.range = range;
     this.sink = sink;
-    this.mayBlock = lease != null;
-    this.lease = lease == null ? Lease.NONE : lease;
+    this.mayBlock = buffers != null;
+    this.buffers = buffers == null ? PooledBuffers.NONE : buffers;
     this.nextOffset = range.offset();
   }
 
@@ -167,15 +172,15 @@ public final class Scan {
   }
 
   /** The memory of the batches. */
-  public Lease lease() {
-    return lease;
+  public PooledBuffers buffers() {
+    return buffers;
   }
 
-  /** Copies batches that fill little of the lease, because readers count only their own bytes. */
+  /** Copies batches that fill little of the buffers, because readers count only batch bytes. */
   void shrink() {
-    if (bytes < lease.bytes() / 2) {
+    if (bytes < buffers.bytes() / 2) {
       batches.replaceAll(batch -> UnsafeByteOperations.unsafeWrap(batch.toByteArray()));
-      lease.release();
+      buffers.release();
     }
   }
 

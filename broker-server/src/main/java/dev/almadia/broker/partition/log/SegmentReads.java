@@ -39,9 +39,9 @@ final class SegmentReads {
     }
   }
 
-  /** A segment's file, whose blocks are read into a lease. */
+  /** A segment's file, whose blocks are read into pooled buffers. */
   private record File(
-      SegmentFiles files, SegmentShelf shelf, long raftGroupId, String name, Lease lease)
+      SegmentFiles files, SegmentShelf shelf, long raftGroupId, String name, PooledBuffers buffers)
       implements SegmentReader.Source {
     @Override
     public byte[] read(long position, int length) {
@@ -50,9 +50,9 @@ final class SegmentReads {
 
     @Override
     public ByteSlice readBlocks(long position, int length) {
-      ByteBuffer blocks = lease.take(length);
+      ByteBuffer blocks = buffers.take(length);
       files.read(raftGroupId, name, position, blocks);
-      lease.onFilled(
+      buffers.onFilled(
           blocks,
           () -> shelf.intactBytes(name) == 0 ? null : files.lend(raftGroupId, name),
           position);
@@ -61,7 +61,7 @@ final class SegmentReads {
   }
 
   /** How a segment is read. An error names the first damage from the offset on. */
-  private record Access(Lease lease, boolean isInOrder, long offset) {}
+  private record Access(PooledBuffers buffers, boolean isInOrder, long offset) {}
 
   private final BrokerContext broker;
   private final LocalSegments local;
@@ -95,7 +95,7 @@ final class SegmentReads {
   }
 
   private <T> T readObject(Segment segment, Access access, Function<SegmentReader, T> step) {
-    ObjectSource source = new ObjectSource(local, raftGroupId, segment, access.lease);
+    ObjectSource source = new ObjectSource(local, raftGroupId, segment, access.buffers);
     try {
       T result = step.apply(readerOf(segment, source));
       if (access.isInOrder) {
@@ -124,7 +124,7 @@ final class SegmentReads {
   }
 
   <T> T read(Segment segment, boolean isInOrder, Function<SegmentReader, T> step) {
-    return read(segment, new Access(Lease.NONE, isInOrder, 0), step);
+    return read(segment, new Access(PooledBuffers.NONE, isInOrder, 0), step);
   }
 
   private <T> T read(Segment segment, Access access, Function<SegmentReader, T> step) {
@@ -133,7 +133,7 @@ final class SegmentReads {
       return readObject(listed, access, step);
     }
     try {
-      return step.apply(readerOf(segment, fileOf(segment, access.lease)));
+      return step.apply(readerOf(segment, fileOf(segment, access.buffers)));
     } catch (StoreException e) {
       if (e.reason() == StoreException.Reason.EXHAUSTED
           || e.reason() == StoreException.Reason.NEWER_VERSION) {
@@ -180,8 +180,8 @@ final class SegmentReads {
     return errors.corrupt(range.getFromOffset(), range.getToOffset(), what);
   }
 
-  private File fileOf(Segment segment, Lease lease) {
-    return new File(local.files(), shelf(), raftGroupId, segment.getName(), lease);
+  private File fileOf(Segment segment, PooledBuffers buffers) {
+    return new File(local.files(), shelf(), raftGroupId, segment.getName(), buffers);
   }
 
   /**
@@ -202,7 +202,7 @@ final class SegmentReads {
       try {
         found =
             certain.apply(
-                step.apply(readerOf(file, fileOf(file, Lease.NONE))),
+                step.apply(readerOf(file, fileOf(file, PooledBuffers.NONE))),
                 LostRanges.within(standIn.unreadable(), access.offset, segment.getEndOffset()));
       } catch (StoreException e) {
         LOG.debug("the stand-in of segment {} is made again", segment.getName(), e);
@@ -213,10 +213,11 @@ final class SegmentReads {
   }
 
   /** As {@link SegmentReader#read}. The batches end before any damage. */
-  List<SegmentReader.Batch> batches(Segment segment, long offset, long bytesMax, Lease lease) {
+  List<SegmentReader.Batch> batches(
+      Segment segment, long offset, long bytesMax, PooledBuffers buffers) {
     return readAround(
         segment,
-        new Access(lease, lease != Lease.NONE, offset),
+        new Access(buffers, buffers != PooledBuffers.NONE, offset),
         reader -> reader.readIntact(offset, bytesMax, why -> markDamaged(segment.getName(), why)),
         (all, unreadable) ->
             unreadable.isEmpty()
@@ -233,7 +234,7 @@ final class SegmentReads {
   long placeOf(Segment segment, Function<SegmentReader, Long> lookUp) {
     return readAround(
         segment,
-        new Access(Lease.NONE, false, 0),
+        new Access(PooledBuffers.NONE, false, 0),
         lookUp,
         (place, unreadable) ->
             Optional.of(place)
@@ -247,7 +248,7 @@ final class SegmentReads {
   long offsetOfTime(Segment segment, long timeMs, long fromOffset) {
     return readAround(
         segment,
-        new Access(Lease.NONE, false, fromOffset),
+        new Access(PooledBuffers.NONE, false, fromOffset),
         reader -> reader.offsetOfTime(timeMs, fromOffset),
         (found, unreadable) ->
             Optional.of(found)

@@ -37,7 +37,7 @@ public final class FetchHandler {
   public void serve(FetchRequest request, StreamObserver<OpaqueFetchResponse> out) {
     CompletableFuture<PartitionReader.Fetched> read = fetch(request, CallContext.current());
     Answers.sendWhenDone(
-        out, read, PartitionReader.Fetched::response, sent -> sent.lease().release());
+        out, read, PartitionReader.Fetched::response, sent -> sent.buffers().release());
   }
 
   /** During shutdown a long poll returns at once, as if its wait had expired. */

@@ -155,7 +155,7 @@ final class LocalFetch {
 
   /** Without a record the wait goes on, until the filter's limit makes the caller queue again. */
   private void scan(GroupView view, Scan.Range range) {
-    Scan scan = partition.scanLeased(view, range, read.sink());
+    Scan scan = partition.scanPooled(view, range, read.sink());
     if (!scan.batches().isEmpty()) {
       complete(view, scan);
       return;
@@ -246,7 +246,7 @@ final class LocalFetch {
 
   private void complete(GroupView view, Scan scan) {
     advance(view, scan);
-    read.hold(scan.lease());
+    read.hold(scan.buffers());
     broker.measurements().traffic().read(read.topic(), scan.records(), scan.bytes());
     done.complete(
         response(view, scan.list()).addAllBatches(scan.batches()).setNextOffset(offset).build());

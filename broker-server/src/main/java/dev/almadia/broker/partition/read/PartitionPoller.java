@@ -28,7 +28,7 @@ public final class PartitionPoller {
 
   /** Gets the outcome of a poll: exactly one of the {@code on} methods is called. */
   public interface Listener {
-    /** The read succeeded, with or without records. The listener owns the lease. */
+    /** The read succeeded, with or without records. The listener owns the buffers. */
     void onRead(PartitionReader.Fetched fetched);
 
     /** The offset was trimmed or given up, and the client asked to skip lost records. */
@@ -191,7 +191,7 @@ public final class PartitionPoller {
 
   private void onRead(PartitionReader polled, PartitionReader.Fetched fetched, Listener listener) {
     if (!polled.equals(reader)) {
-      fetched.lease().release();
+      fetched.buffers().release();
       retry(listener);
       return;
     }

@@ -8,7 +8,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.CodecSet;
 import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.Async;
@@ -116,15 +116,16 @@ public final class PartitionReader {
     }
   }
 
-  /** A response, whose batches are valid until its lease is released. */
-  public record Fetched(OpaqueFetchResponse response, Lease lease) {
-    static final Fetched NONE = new Fetched(OpaqueFetchResponse.getDefaultInstance(), Lease.NONE);
+  /** A response, whose batches are valid until its buffers are released. */
+  public record Fetched(OpaqueFetchResponse response, PooledBuffers buffers) {
+    static final Fetched NONE =
+        new Fetched(OpaqueFetchResponse.getDefaultInstance(), PooledBuffers.NONE);
 
     /** The heap that its records keep in use. A small piece keeps its whole entry. */
     public long heapBytes() {
       return response.getBatchesCount() == 0
           ? 0
-          : Math.max(lease.bytes(), response.getSerializedSize());
+          : Math.max(buffers.bytes(), response.getSerializedSize());
     }
   }
 
@@ -153,7 +154,7 @@ public final class PartitionReader {
             response -> {
               checkFits(response, call.clientBytesMax());
               seek(response.getNextOffset());
-              return new Fetched(response, read.lease);
+              return new Fetched(response, read.buffers);
             });
   }
 
@@ -196,7 +197,7 @@ public final class PartitionReader {
     private final Deadline waitUntil;
 
     /** That of the last attempt. It is set when it is filled, before that attempt completes. */
-    private volatile Lease lease = Lease.NONE;
+    private volatile PooledBuffers buffers = PooledBuffers.NONE;
 
     private boolean needsLeader =
         spec.getConsistency() != ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS;
@@ -341,7 +342,7 @@ public final class PartitionReader {
 
     private CompletableFuture<OpaqueFetchResponse> forwardAlone(int brokerId) {
       long waitMs = Math.max(0, waitUntil.timeRemaining(TimeUnit.MILLISECONDS));
-      Lease forwarded = reads.partitions().newLease();
+      PooledBuffers forwarded = reads.partitions().newBuffers();
       return leaders
           .forwarder()
           .unary(
@@ -368,8 +369,8 @@ public final class PartitionReader {
               || error.reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     }
 
-    void hold(Lease filled) {
-      lease = filled;
+    void hold(PooledBuffers filled) {
+      buffers = filled;
     }
 
     FetchRequest spec() {

@@ -2,8 +2,8 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.partition.log.Lease;
 import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LongPoll;
@@ -54,7 +54,7 @@ public final class SharedPollHandler {
         awaitAny(polls, call)
             .thenComposeAsync(ok -> readDue(request, call), step -> onReadPool(call, step)),
         reads -> reads.response.build(),
-        sent -> sent.leases.forEach(Lease::release));
+        sent -> sent.buffers.forEach(PooledBuffers::release));
   }
 
   /** A wait may end on a shard's thread, which must not read. */
@@ -105,7 +105,7 @@ public final class SharedPollHandler {
   /** The reads of one call. One step at a time. */
   private final class Reads {
     private final PollPartitionsResponse.Builder response = PollPartitionsResponse.newBuilder();
-    private final List<Lease> leases = new ArrayList<>();
+    private final List<PooledBuffers> buffers = new ArrayList<>();
     private final long accessRevision;
     private long bytes;
 
@@ -125,7 +125,7 @@ public final class SharedPollHandler {
                 boolean mayBeRevoked = broker.access().revision() > accessRevision;
                 response.putReads(
                     index, (mayBeRevoked ? PartitionReader.Fetched.NONE : fetched).response());
-                leases.add(fetched.lease());
+                buffers.add(fetched.buffers());
                 bytes += fetched.heapBytes();
                 return this;
               });

@@ -5,7 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
 import dev.almadia.broker.routing.Retryable;
@@ -286,7 +286,7 @@ final class SubscribeSession {
     @Override
     public void onRead(PartitionReader.Fetched fetched) {
       if (!memory.tryHold(fetched.heapBytes())) {
-        fetched.lease().release();
+        fetched.buffers().release();
         waiting.add(this);
         return;
       }
@@ -334,14 +334,14 @@ final class SubscribeSession {
 
     private void dropBuffered() {
       memory.release(buffered.heapBytes());
-      buffered.lease().release();
+      buffered.buffers().release();
       buffered = PartitionReader.Fetched.NONE;
       waiting.add(this);
     }
 
     private void sendBuffered() {
       OpaqueFetchResponse response = buffered.response();
-      Lease lease = buffered.lease();
+      PooledBuffers buffers = buffered.buffers();
       long heldBytes = buffered.heapBytes();
       buffered = PartitionReader.Fetched.NONE;
       boolean wasCaughtUp = isCaughtUp();
@@ -366,7 +366,7 @@ final class SubscribeSession {
                         .setDeletesRemovedBefore(response.getDeletesRemovedBefore())));
         wasCaughtUp = false;
       }
-      lease.release();
+      buffers.release();
       memory.release(heldBytes);
       if (owesProgress || isDone() || (isCaughtUp() && !wasCaughtUp)) {
         sendProgress();

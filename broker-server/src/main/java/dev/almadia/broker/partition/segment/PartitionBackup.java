@@ -50,10 +50,10 @@ final class PartitionBackup {
   private final ObjectScrub.Rotation scrub;
   final Uploads uploads;
 
-  private final Errand describing;
-  private final Errand sweeping;
-  private final Errand inspecting;
-  private final Errand scrubbing;
+  private final PacedRequest describing;
+  private final PacedRequest sweeping;
+  private final PacedRequest inspecting;
+  private final PacedRequest scrubbing;
 
   /** Keeps a check of the newest manifest apart from the write of the next. */
   private final Turns manifestTurns;
@@ -85,10 +85,10 @@ final class PartitionBackup {
               onUploaded.run();
               advance();
             });
-    this.describing = new Errand(work, this::advance);
-    this.sweeping = new Errand(work, () -> {});
-    this.inspecting = new Errand(work, this::advance);
-    this.scrubbing = new Errand(work, () -> {});
+    this.describing = new PacedRequest(work, this::advance);
+    this.sweeping = new PacedRequest(work, () -> {});
+    this.inspecting = new PacedRequest(work, this::advance);
+    this.scrubbing = new PacedRequest(work, () -> {});
     this.checksBegin = broker.deadlineAfter(bucket.config().keepMs());
     this.manifestTurns = work.newTurns(1);
   }

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class Uploads {
   private final SegmentWork work;
   private final Partition partition;
-  private final Errand uploading;
-  private final Errand copying;
+  private final PacedRequest uploading;
+  private final PacedRequest copying;
 
   /** The segments that are in the partition's folder, and not marked yet. */
   private final Set<String> stored = new HashSet<>();
@@ -34,8 +34,8 @@ final class Uploads {
   Uploads(SegmentWork work, Partition partition, Runnable onEnded) {
     this.work = work;
     this.partition = partition;
-    this.uploading = new Errand(work, onEnded);
-    this.copying = new Errand(work, onEnded);
+    this.uploading = new PacedRequest(work, onEnded);
+    this.copying = new PacedRequest(work, onEnded);
   }
 
   private SegmentList list() {

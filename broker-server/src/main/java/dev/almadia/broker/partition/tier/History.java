@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * One history of a cluster, as its catalogs show it.
  *
- * @param tip null if it has no catalog
+ * @param head null if it has no catalog
  * @param isOwn it is that of the cluster that asks, so its lineage is complete
  * @param endedMs for one that has a note: when the other history began to write catalogs
  */
-record History(@Nullable Tip<Catalog> tip, Lineage lineage, boolean isOwn, long endedMs) {
+record History(@Nullable TimelineHead<Catalog> head, Lineage lineage, boolean isOwn, long endedMs) {
 
   /**
    * A cluster's histories by number; at least one. It blocks.
@@ -33,42 +33,42 @@ record History(@Nullable Tip<Catalog> tip, Lineage lineage, boolean isOwn, long 
     if (ownLineage != null) {
       // The metadata has a catalog before the store does, so it is read after the listing.
       Lineage own = ownLineage.get();
-      List<Tip<Catalog>> tips =
-          tipsOf(store, catalogs.stream().filter(one -> !one.isForeignTo(own)).toList());
-      all.add(new History(tips.isEmpty() ? null : tips.get(0), own, true, Long.MAX_VALUE));
-      tips.stream().skip(1).forEach(tip -> all.add(of(tip, catalogs)));
+      List<TimelineHead<Catalog>> heads =
+          headsOf(store, catalogs.stream().filter(one -> !one.isForeignTo(own)).toList());
+      all.add(new History(heads.isEmpty() ? null : heads.get(0), own, true, Long.MAX_VALUE));
+      heads.stream().skip(1).forEach(head -> all.add(of(head, catalogs)));
       others = catalogs.stream().filter(one -> one.isForeignTo(own)).toList();
     }
-    tipsOf(store, others).forEach(tip -> all.add(of(tip, catalogs)));
+    headsOf(store, others).forEach(head -> all.add(of(head, catalogs)));
     return all.isEmpty() ? List.of(new History(null, Lineage.EMPTY, false, Long.MAX_VALUE)) : all;
   }
 
   /** The last write is first. */
-  private static List<Tip<Catalog>> tipsOf(ObjectStore store, List<Document> catalogs) {
-    return Tip.<Catalog>of(
+  private static List<TimelineHead<Catalog>> headsOf(ObjectStore store, List<Document> catalogs) {
+    return TimelineHead.<Catalog>of(
             catalogs,
             document -> {
               Catalog catalog = Documents.read(store, document, Catalog.parser());
               return catalog == null
                   ? null
-                  : new Tip.Intact<>(document, catalog, new Lineage(catalog.getLineage()));
+                  : new TimelineHead.Intact<>(document, catalog, new Lineage(catalog.getLineage()));
             },
             (older, newer) -> older.getTimeMs() <= newer.getTimeMs())
         .stream()
-        .sorted(Comparator.comparingLong(tip -> -tip.head().writtenMs()))
+        .sorted(Comparator.comparingLong(head -> -head.newest().writtenMs()))
         .toList();
   }
 
-  private static History of(Tip<Catalog> tip, List<Document> catalogs) {
-    Document head = tip.head();
-    Tip.Intact<Catalog> intact = tip.intact();
+  private static History of(TimelineHead<Catalog> head, List<Document> catalogs) {
+    Document newest = head.newest();
+    TimelineHead.Intact<Catalog> intact = head.intact();
     return new History(
-        tip,
+        head,
         (intact == null ? Lineage.EMPTY : intact.lineage())
-            .with(head.parsed().epoch(), head.parsed().position()),
+            .with(newest.parsed().epoch(), newest.parsed().position()),
         false,
         catalogs.stream()
-            .filter(one -> head.isNoted() && !one.isNoted() && one.writtenMs() > head.writtenMs())
+            .filter(one -> newest.isNoted() && !one.isNoted() && one.writtenMs() > newest.writtenMs())
             .mapToLong(Document::writtenMs)
             .min()
             .orElse(Long.MAX_VALUE));
@@ -76,16 +76,16 @@ record History(@Nullable Tip<Catalog> tip, Lineage lineage, boolean isOwn, long 
 
   /** Its newest readable catalog; an empty one, without a time, if it has none. */
   Catalog catalog() {
-    Tip.Intact<Catalog> intact = tip == null ? null : tip.intact();
+    TimelineHead.Intact<Catalog> intact = head == null ? null : head.intact();
     return intact == null ? Catalog.getDefaultInstance() : intact.content();
   }
 
   long lastWriteMs() {
-    return tip == null ? 0 : tip.head().writtenMs();
+    return head == null ? 0 : head.newest().writtenMs();
   }
 
   private boolean isNoted() {
-    return tip != null && tip.head().isNoted();
+    return head != null && head.newest().isNoted();
   }
 
   /** Whether this history can have written a manifest. */

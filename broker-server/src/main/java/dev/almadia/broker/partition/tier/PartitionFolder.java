@@ -60,39 +60,39 @@ final class PartitionFolder {
   }
 
   /** The ends of the histories among these manifests. */
-  List<Tip<SegmentList>> tipsOf(List<Document> manifests) {
-    return Tip.<SegmentList>of(
+  List<TimelineHead<SegmentList>> headsOf(List<Document> manifests) {
+    return TimelineHead.<SegmentList>of(
         manifests,
         document -> {
           SegmentList list = Documents.readManifest(store, document);
-          return list == null ? null : new Tip.Intact<>(document, list, list.lineage());
+          return list == null ? null : new TimelineHead.Intact<>(document, list, list.lineage());
         },
         Ownership::canFollow);
   }
 
   SavedPartition read(List<History> histories, int number) {
     List<Document> manifests = Documents.list(store, keys.manifests(raftGroupId));
-    List<Tip<SegmentList>> all = tipsOf(manifests);
-    List<Optional<Tip<SegmentList>>> numbered = new ArrayList<>();
+    List<TimelineHead<SegmentList>> all = headsOf(manifests);
+    List<Optional<TimelineHead<SegmentList>>> numbered = new ArrayList<>();
     for (History history : histories) {
       List<Document> possible =
           manifests.stream().filter(one -> history.mayHave(one, histories)).toList();
       numbered.add(
-          (possible.size() == manifests.size() ? all : tipsOf(possible))
-              .stream().min(Comparator.comparing(Tip::head, history.preference())));
+          (possible.size() == manifests.size() ? all : headsOf(possible))
+              .stream().min(Comparator.comparing(TimelineHead::newest, history.preference())));
     }
     Set<Document> taken =
-        numbered.stream().flatMap(Optional::stream).map(Tip::head).collect(Collectors.toSet());
+        numbered.stream().flatMap(Optional::stream).map(TimelineHead::newest).collect(Collectors.toSet());
     all.stream()
-        .filter(tip -> !taken.contains(tip.head()))
-        .sorted(Comparator.comparingLong(tip -> -tip.head().writtenMs()))
-        .forEach(tip -> numbered.add(Optional.of(tip)));
+        .filter(head -> !taken.contains(head.newest()))
+        .sorted(Comparator.comparingLong(head -> -head.newest().writtenMs()))
+        .forEach(head -> numbered.add(Optional.of(head)));
 
-    Tip<SegmentList> tip = numbered.get(number <= numbered.size() ? number - 1 : 0).orElse(null);
-    Tip.Intact<SegmentList> intact = tip == null || tip.isHeadLost() ? null : tip.intact();
+    TimelineHead<SegmentList> head = numbered.get(number <= numbered.size() ? number - 1 : 0).orElse(null);
+    TimelineHead.Intact<SegmentList> intact = head == null || head.isNewestLost() ? null : head.intact();
     Manifest manifest =
         intact == null
-            ? new Manifest(keys, raftGroupId, "", rebuild(tip, all))
+            ? new Manifest(keys, raftGroupId, "", rebuild(head, all))
             : new Manifest(keys, raftGroupId, intact.document().key(), intact.content());
     Origin origin =
         intact == null && !manifest.list().state().equals(SegmentList.EMPTY.state())
@@ -107,11 +107,11 @@ final class PartitionFolder {
       doubt(0, "may lack keys, because compaction had used records that were not uploaded");
     }
     List<StoreHistory> found = new ArrayList<>();
-    for (Optional<Tip<SegmentList>> one : numbered) {
+    for (Optional<TimelineHead<SegmentList>> one : numbered) {
       found.add(
           StoreHistory.newBuilder()
               .setNumber(found.size() + 1)
-              .setLastWriteMs(one.map(some -> some.head().writtenMs()).orElse(0L))
+              .setLastWriteMs(one.map(some -> some.newest().writtenMs()).orElse(0L))
               .build());
     }
     return new SavedPartition(manifest, origin, lost, gaps, found, warnings);
@@ -188,30 +188,30 @@ final class PartitionFolder {
   }
 
   /**
-   * Takes the newest readable manifest of a tip, and adds the objects that follow it.
+   * Takes the newest readable manifest of a head, and adds the objects that follow it.
    *
-   * @param tip null if the history has no manifest
+   * @param head null if the history has no manifest
    */
-  private SegmentList rebuild(@Nullable Tip<SegmentList> tip, List<Tip<SegmentList>> all) {
-    Tip.Intact<SegmentList> older = tip == null ? null : tip.intact();
+  private SegmentList rebuild(@Nullable TimelineHead<SegmentList> head, List<TimelineHead<SegmentList>> all) {
+    TimelineHead.Intact<SegmentList> older = head == null ? null : head.intact();
     SegmentList base = older == null ? SegmentList.EMPTY : older.content();
     List<SegmentList> others =
         all.stream()
-            .filter(other -> tip == null || !other.head().equals(tip.head()))
+            .filter(other -> head == null || !other.newest().equals(head.newest()))
             .flatMap(other -> Optional.ofNullable(other.intact()).stream())
-            .map(Tip.Intact::content)
+            .map(TimelineHead.Intact::content)
             .toList();
     List<String> damaged = new ArrayList<>();
     List<RebuiltList.Found> objects =
         objectsAfter(
-            base, tip == null ? Lineage.NONE : tip.head().parsed().epoch(), others, damaged);
+            base, head == null ? Lineage.NONE : head.newest().parsed().epoch(), others, damaged);
     if (objects.stream().anyMatch(one -> !one.summary().isIndexChecked())) {
       warnings.add(RestoreWarning.UNCHECKED_INDEX);
     }
     RebuiltList rebuilt =
         RebuiltList.of(
             base,
-            tip == null ? "" : tip.head().name(),
+            head == null ? "" : head.newest().name(),
             objects.stream().filter(one -> one.summary().segment().getRecords() > 0).toList());
     long end = TieringRules.restoredEnd(rebuilt.list());
     if (base.compactedBefore() > 0 || objects.stream().anyMatch(one -> one.summary().hasKeys())) {
@@ -219,7 +219,7 @@ final class PartitionFolder {
       doubt(0, "is compacted and lacks its manifest, so it may lack keys, or have deleted ones");
     } else {
       for (RebuiltList.Hole hole : rebuilt.holes()) {
-        String why = tip == null ? "they were trimmed, or are lost" : "no readable object has them";
+        String why = head == null ? "they were trimmed, or are lost" : "no readable object has them";
         gaps.add(SavedPartition.gap(hole.fromOffset(), hole.toOffset(), why));
       }
     }
@@ -232,8 +232,8 @@ final class PartitionFolder {
     if (!damaged.isEmpty()) {
       doubt(end, tail + damaged.get(0) + " (unreadable objects: " + damaged.size() + ")");
     }
-    if (tip != null) {
-      doubt(end, tail + "its newest manifest " + tip.head().key() + " cannot be read");
+    if (head != null) {
+      doubt(end, tail + "its newest manifest " + head.newest().key() + " cannot be read");
     } else if (!all.isEmpty()) {
       doubt(end, tail + "its folder has only manifests of a diverged timeline");
     }

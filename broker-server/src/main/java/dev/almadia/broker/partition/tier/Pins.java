@@ -195,11 +195,11 @@ public final class Pins {
         throw e;
       }
       DocumentName name = DocumentName.of(pin);
-      List<Tip<SegmentList>> tips =
+      List<TimelineHead<SegmentList>> heads =
           new PartitionFolder(store, keys, raftGroupId, bytes -> false)
-              .tipsOf(Documents.list(store, folder));
+              .headsOf(Documents.list(store, folder));
       // Nothing is swept while the folder has several histories.
-      Tip.Intact<SegmentList> later = tips.size() == 1 ? tips.get(0).intact() : null;
+      TimelineHead.Intact<SegmentList> later = heads.size() == 1 ? heads.get(0).intact() : null;
       if (later == null
           || later.content().version() < name.position()
           || (name.hasEpoch() && !name.isIn(later.lineage()))) {

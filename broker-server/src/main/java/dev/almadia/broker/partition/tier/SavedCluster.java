@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * here. Any thread; calls with a store block.
  *
  * <p>The histories of the catalogs have the first numbers. If a partition has forked on its own,
- * further numbers choose among its other tips, and go by the first history in all else.
+ * further numbers choose among its other heads, and go by the first history in all else.
  */
 public final class SavedCluster {
   private static final int NAMED_MAX = 10;
@@ -114,7 +114,7 @@ public final class SavedCluster {
       return ReplacedPartitions.resolve(store, keys, chosen.catalog());
     }
     List<Long> folders = Backups.folders(store, keys);
-    if (folders.isEmpty() && chosen.tip() == null) {
+    if (folders.isEmpty() && chosen.head() == null) {
       throw unknown(store, field, clusterId());
     }
     throw new BrokerException(
@@ -150,7 +150,7 @@ public final class SavedCluster {
       return folder(store, name);
     }
     // A running cluster saves its first catalog some seconds after it has begun to use the store.
-    boolean isNew = chosen.isOwn() && chosen.tip() == null;
+    boolean isNew = chosen.isOwn() && chosen.head() == null;
     List<CatalogTopic> found = named(isNew ? chosen.catalog() : catalog(store), name);
     if (found.isEmpty()) {
       throw Backups.notSaved(name, whyAbsent(store, name));
@@ -204,7 +204,7 @@ public final class SavedCluster {
     List<Long> folders = Backups.folders(store, keys);
     Long raftGroupId = Longs.tryParse(name.substring(1));
     if (raftGroupId == null || !folders.contains(raftGroupId)) {
-      throw folders.isEmpty() && chosen.tip() == null
+      throw folders.isEmpty() && chosen.head() == null
           ? unknown(store, field, clusterId())
           : new BrokerException(
               Errors.invalid(
@@ -227,11 +227,11 @@ public final class SavedCluster {
   /** What the catalog may lack, each as a sentence. */
   public List<String> problems(ObjectStore store) {
     List<String> problems = new ArrayList<>();
-    Tip<Catalog> tip = chosen.tip();
-    if (tip != null && tip.isHeadLost()) {
+    TimelineHead<Catalog> head = chosen.head();
+    if (head != null && head.isNewestLost()) {
       problems.add(
           "the newest metadata backup "
-              + tip.head().key()
+              + head.newest().key()
               + " cannot be read, so topics, partitions, settings and offsets may be lacking that are newer than "
               + Instant.ofEpochMilli(chosen.catalog().getTimeMs()));
     }
@@ -244,9 +244,9 @@ public final class SavedCluster {
 
   /** The same for one topic, which a lost catalog may have given more partitions. */
   public List<String> problems(ObjectStore store, CatalogTopic topic) {
-    Tip<Catalog> tip = chosen.tip();
+    TimelineHead<Catalog> head = chosen.head();
     boolean isInCatalog = topic.getTopic().getTopicId() != 0;
-    return isInCatalog && tip != null && tip.isHeadLost() && !newerFolders(store).isEmpty()
+    return isInCatalog && head != null && head.isNewestLost() && !newerFolders(store).isEmpty()
         ? problems(store)
         : List.of();
   }
@@ -258,8 +258,8 @@ public final class SavedCluster {
             .flatMap(history -> history.catalog().getTopicsList().stream())
             .flatMap(topic -> topic.getGroupIdsList().stream())
             .collect(Collectors.toSet());
-    Tip<Catalog> tip = chosen.tip();
-    Tip.Intact<Catalog> intact = tip == null ? null : tip.intact();
+    TimelineHead<Catalog> head = chosen.head();
+    TimelineHead.Intact<Catalog> intact = head == null ? null : head.intact();
     long savedMs = intact == null ? 0 : intact.document().writtenMs();
     return Lists.reverse(Backups.folders(store, keys)).stream()
         .filter(id -> !named.contains(id))

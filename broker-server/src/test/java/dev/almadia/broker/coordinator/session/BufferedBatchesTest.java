@@ -4,7 +4,7 @@ package dev.almadia.broker.coordinator.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueStoredBatch;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,7 @@ class BufferedBatchesTest {
             .addBatches(batch(25))
             .setNextOffset(40)
             .build(),
-        Lease.NONE);
+        PooledBuffers.NONE);
   }
 
   private static ByteString batch(long firstOffset) {

@@ -3,7 +3,7 @@ package dev.almadia.broker.coordinator.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.internal.v1.OpaqueConsumeRecords;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ class FilteredGapsTest {
             1,
             1,
             OpaqueConsumeRecords.getDefaultInstance(),
-            Lease.NONE));
+            PooledBuffers.NONE));
   }
 
   @Test

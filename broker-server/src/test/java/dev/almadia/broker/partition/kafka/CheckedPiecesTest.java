@@ -3,7 +3,7 @@ package dev.almadia.broker.partition.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.partition.log.Lease;
+import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.internal.v1.KafkaFileRange;
 import java.io.IOException;
@@ -26,7 +26,11 @@ class CheckedPiecesTest {
   private void add(int pieces) {
     for (long piece = 0; piece < pieces; piece++) {
       checked.add(
-          LOG, 10 * piece, 10 * piece + 10, 10, new Lease.Place(() -> file, piece * BYTES, BYTES));
+          LOG,
+          10 * piece,
+          10 * piece + 10,
+          10,
+          new PooledBuffers.Place(() -> file, piece * BYTES, BYTES));
     }
   }
 

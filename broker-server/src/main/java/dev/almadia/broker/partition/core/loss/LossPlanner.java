@@ -53,7 +53,7 @@ public final class LossPlanner {
 
   private final TopicPartition partition;
   private final long raftGroupId;
-  private final Remains remains;
+  private final SurvivingCopies surviving;
   private final ReplicaEvidence newestState;
   private final ReplicaEvidence newestConfig;
 
@@ -62,9 +62,9 @@ public final class LossPlanner {
       TopicPartition partition, long raftGroupId, SortedMap<Integer, ReplicaEvidence> replicas) {
     this.partition = partition;
     this.raftGroupId = raftGroupId;
-    this.remains = new Remains(replicas);
-    this.newestState = remains.best(ReplicaEvidence::getStateIndex);
-    this.newestConfig = remains.best(ReplicaEvidence::getConfigIndex);
+    this.surviving = new SurvivingCopies(replicas);
+    this.newestState = surviving.best(ReplicaEvidence::getStateIndex);
+    this.newestConfig = surviving.best(ReplicaEvidence::getConfigIndex);
   }
 
   /** The brokers that may have a copy, ascending. Nobody waits for a replica that was given up. */
@@ -90,18 +90,18 @@ public final class LossPlanner {
     int readable = 0;
     long offset = 0;
     for (long index : indexes) {
-      EntryEvidence entry = remains.of(index);
+      EntryEvidence entry = surviving.of(index);
       if (entry != null && entry.getReadable()) {
         readable += entry.getHeader().getKind() == EntryKind.LOST.number() ? 0 : 1;
       } else if (entry != null) {
-        EntryHeader header = remains.headerOf(entry);
+        EntryHeader header = surviving.headerOf(entry);
         if (header == null) {
           return refuse(index, "it ends the log, and no replica knows its offsets" + REPAIR);
         }
         lost.add(
             new Lost(
                 header,
-                Math.max(offset, remains.offsetBefore(index)),
+                Math.max(offset, surviving.offsetBefore(index)),
                 entry.getCause(),
                 remake(header)));
         offset = header.nextOffset();
@@ -147,7 +147,7 @@ public final class LossPlanner {
     // With the stand-in its log could win an election, by the majority of an older configuration.
     int behind =
         one.mayBe(EntryKind.CONFIG) && one.index() < newestConfig.getConfigIndex()
-            ? remains.voterWithout(one.index())
+            ? surviving.voterWithout(one.index())
             : 0;
     if (behind != 0) {
       return "it may be a change of members that broker "
@@ -209,7 +209,7 @@ public final class LossPlanner {
           Objects.requireNonNullElseGet(
               one.remade(),
               () -> standInOf(one, carrierIndex).replacing(raftGroupId, one.header()));
-      remains
+      surviving
           .holders(one.index())
           .forEach(broker -> writes.computeIfAbsent(broker, none -> new ArrayList<>()).add(entry));
     }
@@ -239,7 +239,7 @@ public final class LossPlanner {
           : List.of();
     }
     List<String> notes = new ArrayList<>();
-    if (!lost.isEmpty() && !remains.knowsOffsetBefore(lost.get(0).index())) {
+    if (!lost.isEmpty() && !surviving.knowsOffsetBefore(lost.get(0).index())) {
       notes.add(
           "The first range begins with the log. Its count includes earlier records, which are trimmed or stay in segments");
     }

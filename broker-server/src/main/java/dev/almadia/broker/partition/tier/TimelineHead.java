@@ -15,68 +15,68 @@ import org.jspecify.annotations.Nullable;
 /**
  * The end of one history among the manifests or the catalogs of a folder.
  *
- * @param head its newest document
+ * @param newest its newest document
  * @param intact its newest document that can be read; null if there is none
  */
-record Tip<M>(Document head, @Nullable Intact<M> intact) {
-  /** Each tip keeps a document in memory. */
-  private static final int TIPS_MAX = 16;
+record TimelineHead<M>(Document newest, @Nullable Intact<M> intact) {
+  /** Each head keeps a document in memory. */
+  private static final int HEADS_MAX = 16;
 
   record Intact<M>(Document document, M content, Lineage lineage) {}
 
   /**
-   * Walks from the highest number down, and reads only what no tip covers.
+   * Walks from the highest number down, and reads only what no head covers.
    *
    * @param read gives null for a document that is lost
    * @param canFollow whether the second content can have come from the first. A copy of the bucket
    *     has new times of writing, which must not split a history that has no epochs
    */
-  static <M> List<Tip<M>> of(
+  static <M> List<TimelineHead<M>> of(
       List<Document> documents,
       Function<Document, @Nullable Intact<M>> read,
       BiPredicate<M, M> canFollow) {
-    List<Tip<M>> tips = new ArrayList<>();
+    List<TimelineHead<M>> heads = new ArrayList<>();
     for (Document document : Lists.reverse(documents)) {
-      if (tips.size() == TIPS_MAX || tips.stream().anyMatch(tip -> tip.covers(document))) {
+      if (heads.size() == HEADS_MAX || heads.stream().anyMatch(head -> head.covers(document))) {
         continue;
       }
       Intact<M> found = read.apply(document);
-      if (found != null && tips.stream().anyMatch(tip -> tip.follows(found, canFollow))) {
+      if (found != null && heads.stream().anyMatch(head -> head.follows(found, canFollow))) {
         continue;
       }
-      int lost = Iterables.indexOf(tips, tip -> tip.mayFallBackTo(document));
+      int lost = Iterables.indexOf(heads, head -> head.mayFallBackTo(document));
       if (lost < 0) {
-        tips.add(new Tip<>(document, found));
+        heads.add(new TimelineHead<>(document, found));
       } else {
-        tips.set(lost, new Tip<>(tips.get(lost).head, found));
+        heads.set(lost, new TimelineHead<>(heads.get(lost).newest, found));
       }
     }
-    return tips;
+    return heads;
   }
 
   /** Whether the newest document cannot be read. */
-  boolean isHeadLost() {
-    return intact == null || !intact.document.equals(head);
+  boolean isNewestLost() {
+    return intact == null || !intact.document.equals(newest);
   }
 
   /** Whether a document is one of this history. */
   boolean covers(Document document) {
-    return document.equals(head)
+    return document.equals(newest)
         || (intact != null
             && (document.parsed().hasEpoch()
                 ? document.parsed().isIn(intact.lineage)
                 : isAfter(document)
-                    && ObjectKeys.BY_AGE.compare(document.name(), head.name()) < 0));
+                    && ObjectKeys.BY_AGE.compare(document.name(), newest.name()) < 0));
   }
 
   private boolean isAfter(Document document) {
-    return document.isNoted() == head.isNoted() && document.writtenMs() <= head.writtenMs();
+    return document.isNoted() == newest.isNoted() && document.writtenMs() <= newest.writtenMs();
   }
 
   private boolean follows(Intact<M> older, BiPredicate<M, M> canFollow) {
     return intact != null
         && !older.document.parsed().hasEpoch()
-        && older.document.isNoted() == head.isNoted()
+        && older.document.isNoted() == newest.isNoted()
         && canFollow.test(older.content, intact.content);
   }
 
@@ -84,7 +84,7 @@ record Tip<M>(Document head, @Nullable Intact<M> intact) {
   private boolean mayFallBackTo(Document older) {
     DocumentName name = older.parsed();
     return intact == null
-        && ((name.hasEpoch() && name.epoch() == head.parsed().epoch())
-            || (isAfter(older) && (!name.hasEpoch() || name.term() < head.parsed().term())));
+        && ((name.hasEpoch() && name.epoch() == newest.parsed().epoch())
+            || (isAfter(older) && (!name.hasEpoch() || name.term() < newest.parsed().term())));
   }
 }

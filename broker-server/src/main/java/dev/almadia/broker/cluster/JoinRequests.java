@@ -28,8 +28,8 @@ import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import java.util.Set;
 
-/** Answers brokers that want to enter the cluster. Any thread. */
-final class Admissions {
+/** Answers the requests of brokers that want to join the cluster. Any thread. */
+final class JoinRequests {
   private final ControlContext context;
   private final Router router;
   private final PeerAddresses peerAddresses;
@@ -37,7 +37,7 @@ final class Admissions {
   private final DiskRedundancyCheck redundancy;
   private final DiskProofs proofs;
 
-  Admissions(ControlParts parts) {
+  JoinRequests(ControlParts parts) {
     this.context = parts.context();
     this.router = parts.router();
     this.peerAddresses = parts.addresses();

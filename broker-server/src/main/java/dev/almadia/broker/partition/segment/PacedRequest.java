@@ -11,14 +11,14 @@ import java.util.concurrent.CompletableFuture;
  * One kind of request to the object store: one at a time, with a pause after each. Thread of the
  * segments only.
  */
-final class Errand {
+final class PacedRequest {
   private final SegmentWork work;
   private final Runnable onEnded;
   private boolean isBusy;
   private Deadline pause;
   private String problem = "";
 
-  Errand(SegmentWork work, Runnable onEnded) {
+  PacedRequest(SegmentWork work, Runnable onEnded) {
     this.work = work;
     this.onEnded = onEnded;
     this.pause = work.broker.deadlineAfter(0);

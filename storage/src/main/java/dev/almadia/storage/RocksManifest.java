@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The list counts up to its first bad record. {@link StoreCheck} decides whether that is enough.
  */
-final class Manifest {
-  private static final Logger LOG = LoggerFactory.getLogger(Manifest.class);
+final class RocksManifest {
+  private static final Logger LOG = LoggerFactory.getLogger(RocksManifest.class);
   static final String PREFIX = "MANIFEST-";
   private static final String CURRENT = "CURRENT";
 
@@ -67,7 +67,7 @@ final class Manifest {
   private int families;
   private boolean hasFileCounter;
 
-  private Manifest(Path store, Path file, boolean isNamed) throws IOException {
+  private RocksManifest(Path store, Path file, boolean isNamed) throws IOException {
     this.store = store;
     this.file = file;
     this.isNamed = isNamed;
@@ -98,7 +98,7 @@ final class Manifest {
    *
    * @throws StoreException CORRUPT if there is none that fits the table files
    */
-  static Manifest read(Path store) throws IOException {
+  static RocksManifest read(Path store) throws IOException {
     Path current = store.resolve(CURRENT);
     String name = Files.exists(current) ? FileContent.of(current).text() : "";
     Collection<Path> all = numbered(store, PREFIX, "").descendingMap().values();
@@ -107,7 +107,7 @@ final class Manifest {
     boolean isUnreadable = false;
     for (Path file : named.isEmpty() ? all : named) {
       try {
-        Manifest manifest = new Manifest(store, file, !named.isEmpty());
+        RocksManifest manifest = new RocksManifest(store, file, !named.isEmpty());
         problem = manifest.problem();
         if (problem == null) {
           return manifest;

@@ -11,12 +11,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pooled memory that the batches of one scan, or of one forwarded read, lie in. Its owner
+ * The pooled memory that holds the batches of one scan, or of one forwarded read. Its owner
  * releases it once they are copied to the transport. One thread at a time.
  */
-public final class Lease implements ReadBuffers {
+public final class PooledBuffers implements ReadBuffers {
   /** For batches that lie in no pooled memory. */
-  public static final Lease NONE = new Lease(null);
+  public static final PooledBuffers NONE = new PooledBuffers(null);
 
   /** Small entries share arrays, which grow with the scan up to this size. */
   private static final int SHARED_BYTES_MAX = 128 << 10;
@@ -27,7 +27,7 @@ public final class Lease implements ReadBuffers {
   private long bytes;
   private final List<Filled> filled = new ArrayList<>();
 
-  Lease(@Nullable ArrayPool pool) {
+  PooledBuffers(@Nullable ArrayPool pool) {
     this.pool = pool;
   }
 

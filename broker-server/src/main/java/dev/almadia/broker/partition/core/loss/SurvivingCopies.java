@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What all replicas together have left of some entries. */
-final class Remains {
+/** Merges the copies of some entries that survive on all replicas of a Raft group. */
+final class SurvivingCopies {
   /** Those whose history counts: held replicas only give copies, unless all are held. */
   private final SortedMap<Integer, ReplicaEvidence> replicas;
 
@@ -33,7 +33,7 @@ final class Remains {
   /** Those of them that have a header. */
   private final NavigableMap<Long, EntryEvidence> headed = new TreeMap<>();
 
-  Remains(SortedMap<Integer, ReplicaEvidence> replicas) {
+  SurvivingCopies(SortedMap<Integer, ReplicaEvidence> replicas) {
     this.replicas = new TreeMap<>(replicas);
     if (replicas.values().stream().anyMatch(one -> !one.getHeld() && one.getEntriesCount() > 0)) {
       this.replicas.values().removeIf(ReplicaEvidence::getHeld);
