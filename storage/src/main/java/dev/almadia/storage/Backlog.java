@@ -23,7 +23,7 @@ final class Backlog {
   /** What a row costs in memory besides its key and value. */
   private static final int ROW_COST_BYTES = 96;
 
-  /** The value of a deleted row. No real one is empty. */
+  /** The value that stands for a deleted row. No real row is empty. */
   private static final byte[] DELETED = {};
 
   // The keys begin with the number of the family.
@@ -53,7 +53,7 @@ final class Backlog {
     unsorted.add(ByteBuffer.wrap(RoundRecord.bytes(record.duplicate())));
   }
 
-  /** A round leaves the queue only when all its rows can be found. */
+  /** Sorts the queued rounds in. Each leaves the queue only when all its rows can be found. */
   private synchronized void sortIn() {
     for (int left = unsorted.size(); left > 0; left--) {
       RoundRecord.forEach(
@@ -93,7 +93,7 @@ final class Backlog {
         });
   }
 
-  /** Ranges overlap only within a group, where they share their start or their end. */
+  /** Deletes a range. Ranges overlap only within a group, where they share their start or end. */
   private void deleteRange(byte[] from, byte[] end) {
     deletedRanges.merge(
         from, end, (one, other) -> Arrays.compareUnsigned(one, other) > 0 ? one : other);

@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Finds one flipped bit by a CRC32C. The checksum is linear, so each bit changes it in its own way,
- * whatever the content. Other damage imitates a bit of n with a chance of n in 2^32.
+ * whatever the content. Among n bits, other damage looks like one flip with a chance of n in 2^32.
  */
 final class BitFlips {
   private static final int POLYNOMIAL = 0x82F63B78;

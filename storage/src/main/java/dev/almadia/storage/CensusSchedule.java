@@ -10,13 +10,10 @@ final class CensusSchedule {
 
   private static final long AFTER_WRITE_NANOS = 500_000_000L;
 
-  /** Free disk space changes without a write, so an idle store also takes a census. */
+  /** The pause of an idle store. It takes a census too, since free space changes without writes. */
   private static final long IDLE_NANOS = 60_000_000_000L;
 
-  /**
-   * A stalled process or disk makes one census look slow, which must not delay the next for
-   * minutes.
-   */
+  /** Caps the pause after a census that was slow only because the process or the disk stalled. */
   private static final long PAUSE_NANOS_MAX = 10_000_000_000L;
 
   private long startNanos;
@@ -27,12 +24,12 @@ final class CensusSchedule {
     startNanos = nowNanos;
   }
 
-  /** A trim is followed at once, because a busy log grows by many files in half a second. */
+  /** Shortens the pause after a write. After a trim there is none, since a busy log grows fast. */
   void onRound(boolean hasTrimmed) {
     pauseNanos = Math.min(pauseNanos, hasTrimmed ? 0 : AFTER_WRITE_NANOS);
   }
 
-  /** The last run left too much waste, so the next does not wait for a write. */
+  /** Shortens the pause, because the last run has left too much waste to wait for a write. */
   void onUnfinished() {
     pauseNanos = Math.min(pauseNanos, AFTER_WRITE_NANOS);
   }

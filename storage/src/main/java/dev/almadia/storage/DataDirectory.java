@@ -44,8 +44,8 @@ public final class DataDirectory implements AutoCloseable {
   private static final String LOCK_FILE = "almadia.lock";
 
   /**
-   * Directories open in this process. Asked before any channel is made, because closing a second
-   * channel of a locked file gives the first one's lock away (POSIX).
+   * The directories that are open in this process. It is checked before the lock file is opened,
+   * because closing a second channel of a locked file releases the first one's lock (POSIX).
    */
   private static final Set<Path> OPEN_HERE = ConcurrentHashMap.newKeySet();
 
@@ -156,7 +156,9 @@ public final class DataDirectory implements AutoCloseable {
 
   private static final java.nio.charset.Charset UTF_8 = StandardCharsets.UTF_8;
 
-  /** The id serves only a message, so a disk without room for it must not stop the broker. */
+  /**
+   * Writes the process id into the lock file. A failure is only logged: just a message needs it.
+   */
   private static void writeProcessId(Path path, FileChannel channel) {
     try {
       FileChannel unused = channel.truncate(0);
@@ -168,8 +170,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * A process that ended between the rename of a file and the sync of the directory leaves a name
-   * that may be in the system's memory only. Nothing is read before it is on the disk.
+   * Syncs the directory before anything is read. A process that ended between a file's rename and
+   * the directory's sync leaves a name that a power loss could still undo.
    */
   private static void syncNames(Path path, CrashPoints points) throws IOException {
     points.before(DurableStep.DIRECTORY_SYNC);
@@ -228,7 +230,7 @@ public final class DataDirectory implements AutoCloseable {
     return found;
   }
 
-  /** Why files could not be used, in words; Java gives only the file, as the name of the error. */
+  /** Explains a failure in words, because the messages of these exceptions are only a file name. */
   private static String why(IOException e) {
     if (e instanceof FileAlreadyExistsException) {
       return e.getMessage() + " is a file, not a directory";
@@ -409,7 +411,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Told of all durable steps in it. */
+  /** The test hook for all durable steps in this directory. */
   CrashPoints points() {
     return points;
   }
@@ -444,7 +446,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** From now on a missing store is damage. */
+  /** Records that the store is complete. From now on, a missing store counts as damage. */
   synchronized void setReady() {
     save(identity.withReady());
   }

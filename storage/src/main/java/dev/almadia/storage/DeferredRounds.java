@@ -15,10 +15,10 @@ import org.rocksdb.WriteBatch;
  * only.
  */
 final class DeferredRounds {
-  /** RocksDB takes so many bytes of the smallest rows in about the time of a sync. */
+  /** The batch is due at this size. RocksDB takes about one sync's time for so many small rows. */
   private static final int DUE_BYTES = 64 << 10;
 
-  /** Flushes and estimates of sizes miss deferred rows, so these do not stay for long. */
+  /** The batch is also due at this age, because flushes and size estimates miss deferred rows. */
   private static final long DUE_NANOS = 100_000_000;
 
   private final ByteBuffer records = ByteBuffer.allocateDirect(2 * DUE_BYTES);

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 final class DeletionPace {
   private static final int PAUSE_TIMES = 4;
 
-  /** The log writer may wait for one pause. */
+  /** The longest pause. It is short, because the log writer may have to wait for one. */
   static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** An older deletion no longer pauses, so that deletions keep up with any writer. */

@@ -83,7 +83,7 @@ final class DeviceBytes {
       into.position(into.limit());
       return isWhole ? bytes : -1;
     } catch (FileSystemException e) {
-      // It must not pass for an unreadable page.
+      // A file that cannot be opened is thrown unchecked, so it is not taken for a bad page.
       throw new UncheckedIOException(e);
     }
   }

@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 final class DirectReads {
   private static final int PIECE_BYTES = 512 << 10;
 
-  /** Java gives no error number. In another language, the page cache gets a try. */
+  /** The text of EIO; Java gives no number. In other locales the read falls back to the cache. */
   private static final String DEVICE_ERROR = "Input/output error";
 
   /**
@@ -38,7 +38,8 @@ final class DirectReads {
     try (direct) {
       return fillInPages(direct::read, direct.size(), position, into.slice());
     } catch (IOException e) {
-      // The page cache would hide a bad sector. But a file system may also refuse the kind of read.
+      // A device error is thrown, because the page cache would hide a bad sector. Any other error
+      // may mean that the file system refuses direct reads.
       if (String.valueOf(e.getMessage()).contains(DEVICE_ERROR)) {
         throw e;
       }
@@ -53,7 +54,7 @@ final class DirectReads {
     }
   }
 
-  /** Position and size of a direct read must be whole pages. */
+  /** Fills the buffer by reads of whole, aligned pages, which direct I/O demands. */
   static boolean fillInPages(
       FileContent.Source file, long fileBytes, long position, ByteBuffer into) throws IOException {
     int page = Journal.PAGE_BYTES;
@@ -63,7 +64,7 @@ final class DirectReads {
     for (long at = position - skipped; into.hasRemaining(); at += piece.capacity()) {
       int wanted = Math.min(piece.capacity() - skipped, into.remaining());
       if (file.read(piece.clear(), at) < skipped + wanted) {
-        // A read also ends early before a bad sector.
+        // A short read inside the file means that a bad sector follows.
         if (at + skipped + wanted <= fileBytes) {
           throw new IOException("a short read at byte " + at);
         }

@@ -41,7 +41,7 @@ final class DiskSpaceManager {
 
   private static final long SPARE_JOURNAL_BYTES_MAX = 32 << 20;
 
-  /** Full files of the journal from one look at the compactions to the next. */
+  /** Compactions are estimated again whenever this many journal files have been filled. */
   private static final int ESTIMATE_INTERVAL_FILES = 8;
 
   private final Path directory;
@@ -63,10 +63,10 @@ final class DiskSpaceManager {
   // Written under this object's lock, read by any thread.
   private volatile long compactionBytes;
 
-  /** Changes with every flush and compaction. */
+  /** RocksDB's version at the last estimate. Every flush and compaction changes it. */
   private long estimatedVersion = -1;
 
-  // Written by who looks once a second, read by the log writer.
+  // Written by each check of the free space, read by the log writer.
   private volatile boolean isScarce;
 
   DiskSpaceManager(Path directory, RocksFiles files, StoreOptions sizes) {
@@ -76,7 +76,7 @@ final class DiskSpaceManager {
     this.sizes = sizes;
   }
 
-  /** Whether the journal should let go of all that it can. */
+  /** Whether space is so scarce that the journal should delete every file that it can. */
   boolean isScarce() {
     return isScarce;
   }
@@ -84,7 +84,7 @@ final class DiskSpaceManager {
   long freeBytes() {
     long bytes = device.getUsableSpace();
     if (bytes == 0) {
-      // It says so too if it cannot tell.
+      // Java also returns 0 if it cannot tell. In that case, deviceBytes throws.
       long unused = deviceBytes();
     }
     return bytes;
@@ -139,7 +139,10 @@ final class DiskSpaceManager {
     return 2 * sizes.journalFileBytes();
   }
 
-  /** Files change by what is written. Log writer thread. */
+  /**
+   * Flushes if need be, and estimates compactions again at every eighth journal file, because their
+   * size changes only with what is written. Log writer thread.
+   */
   void onJournalFile(Map<Long, GroupState> groups) throws RocksDBException {
     if (journalFiles++ % ESTIMATE_INTERVAL_FILES == 0) {
       estimateCompactions();
@@ -162,7 +165,7 @@ final class DiskSpaceManager {
   /** Flushes memtables while they still fit, and when the journal is long or damaged. */
   private void maybeFlushEarly(Map<Long, GroupState> groups) throws RocksDBException {
     long memoryBytes = files.memoryBytes();
-    // Twice as much in memory, and it would not fit any more.
+    // Space is scarce if memtables of twice the present size could no longer be flushed.
     isScarce = freeBytes() < 2 * memoryBytes + 2 * journalBytes();
     long placedBytes = files.placedBytes();
     if ((isScarce && memoryBytes + placedBytes > sizes.journalFileBytes())
@@ -172,7 +175,10 @@ final class DiskSpaceManager {
     }
   }
 
-  /** Payload files move down from level 1 without being rewritten. */
+  /**
+   * The bytes of a family's largest compaction. For a log family only levels 0 and 1 count, because
+   * its files move further down without being rewritten.
+   */
   private long largestCompaction(ColumnFamilyHandle family, boolean hasPayloads)
       throws RocksDBException {
     long[] levels = files.levelBytes(family);
@@ -218,7 +224,8 @@ final class DiskSpaceManager {
    */
   void look(Map<Long, GroupState> groups) {
     try {
-      // A broker that refuses records writes no journal files, but its compactions go on.
+      // The estimate is repeated here, because compactions go on even while the broker refuses
+      // records and fills no journal files.
       estimateCompactions();
       long freeBytes = freeBytes();
       files.limitCompactions(freeBytes + NEVER_REACHED_BYTES, NEVER_REACHED_BYTES + journalBytes());

@@ -29,7 +29,7 @@ final class EntryReader {
    */
   private static final long STEP_BYTES_MAX = 64 << 10;
 
-  /** The rest of the last step is wasted, so a small read takes small steps. */
+  /** A read takes at least this many steps, because the rest of its last step is wasted. */
   private static final int STEPS_MIN = 16;
 
   private final RocksFiles files;
@@ -69,14 +69,16 @@ final class EntryReader {
             row.place() == null
                 ? decode(rows.valueOf(index), groupId, index, into)
                 : load(groupId, row.header(), row.place(), into);
-        // The headers are one snapshot. The other rows are a later one, perhaps after a truncation.
+        // The entry must match its header: its row is read later, perhaps after a truncation.
         entries.add(matching(groupId, row.header(), entry));
       }
       return entries;
     }
   }
 
-  /** The removal of a damaged table file can uncover the row of an entry that was replaced. */
+  /**
+   * Checks an entry against its header. Removing a damaged table file can uncover a replaced row.
+   */
   private static Entry matching(long groupId, EntryHeader header, Entry entry) {
     if (!entry.header().equals(header)) {
       throw StoreErrors.corrupt(
@@ -111,7 +113,8 @@ final class EntryReader {
   }
 
   /**
-   * If the header that a move wrote was lost, the older one still has the payload's former place.
+   * Loads an entry from its place in the journal, or else from its row. If a move's header was
+   * lost, the older header still names the payload's former place.
    */
   private Entry anyCopy(
       long groupId, HeaderTable.Row row, ReadBuffers into, Function<JournalPlace, Entry> load) {
@@ -238,7 +241,7 @@ final class EntryReader {
     }
   }
 
-  /** The next row must be this entry's. */
+  /** Fails unless the iterator stands at this entry's row. */
   private void checkPlace(RocksIterator rows, long groupId, long index) {
     if (!rows.isValid()) {
       checkStatus(rows, groupId, index);

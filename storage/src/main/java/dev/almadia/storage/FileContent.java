@@ -85,7 +85,9 @@ record FileContent(ByteBuffer bytes, BitSet unreadable) {
     return file + " at byte " + at + ": the device cannot read it";
   }
 
-  /** Damage that a failed read has caused has an {@link IOException} as its cause: it may pass. */
+  /**
+   * The error for damage. After a failed read, which may be temporary, its cause is an I/O error.
+   */
   static StoreException damage(String what, boolean isUnreadable) {
     return isUnreadable
         ? new StoreException(Reason.CORRUPT, what, new IOException(what))

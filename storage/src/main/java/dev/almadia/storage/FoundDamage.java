@@ -10,7 +10,7 @@ import java.util.TreeMap;
 
 /** Collects the damage that a store meets, until somebody acts on it. Any thread. */
 final class FoundDamage {
-  /** More ranges of one group are joined into one, which a probe narrows again. */
+  /** The most ranges of one group. Further ones are joined to the last, and a probe narrows it. */
   private static final int RANGES_MAX = 100;
 
   private final Map<Long, List<Damage>> ranges = new TreeMap<>();

@@ -15,15 +15,15 @@ import org.rocksdb.RocksDBException;
  * sync never can, whatever its reason, because the kernel may have dropped the pages.
  */
 public final class FullDisk {
-  /** Java gives no error number, only the system's text in the system's language. */
+  /** The system's text for ENOSPC in its locale, because Java gives no error number. */
   private static final String TEXT = systemText();
 
-  /** RocksDB names the call that failed. */
+  /** Matches RocksDB's message for a failed sync. */
   private static final Pattern ROCKSDB_SYNC = Pattern.compile("While (fsync|fdatasync|sync_file)");
 
   private FullDisk() {}
 
-  /** Every write to /dev/full fails with ENOSPC. */
+  /** Learns the text by a write to /dev/full, which always fails with ENOSPC. */
   private static String systemText() {
     try (FileChannel full = FileChannel.open(Path.of("/dev/full"), StandardOpenOption.WRITE)) {
       try {

@@ -112,8 +112,8 @@ public final class GapFiller {
   }
 
   /**
-   * A trim that is still to come names the exact offset of its entry, which a stand-in would not
-   * have.
+   * Whether a later trim ends inside the hole. Such a hole is not filled, because the trim names
+   * the exact offset of its entry, which a stand-in would not have.
    */
   private static boolean isTrimmedWithin(
       RocksFiles files, long groupId, long last, GroupSalvage.Written behind) {

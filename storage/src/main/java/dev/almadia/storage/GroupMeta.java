@@ -140,7 +140,7 @@ record GroupMeta(
     return new GroupMeta(true, selfId, hardState, EntryId.ZERO, 0, 0, 0, none);
   }
 
-  /** The value, its checksum over the group id too. */
+  /** Encodes the row. Its checksum also covers the group id. */
   byte[] encode(long groupId) {
     List<byte[]> encoded = new ArrayList<>(configs.size());
     int bytes = FIXED_BYTES;

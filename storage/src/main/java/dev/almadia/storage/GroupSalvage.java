@@ -16,8 +16,8 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 
 /**
- * Cuts a Raft group's log back to what is provably one log, after rounds were skipped or a table
- * file was damaged.
+ * Truncates a Raft group's log to the part that is provably consistent, after rounds were skipped
+ * or a table file was damaged.
  *
  * <p>The missing rounds may have appended entries, which leaves a hole. They may also have replaced
  * uncommitted entries, which leaves none. So entries behind a gap are kept only if they follow a
@@ -73,7 +73,8 @@ final class GroupSalvage {
       if (meta == null) {
         writer.remove(groupId);
       } else if (meta.destroyed()) {
-        // Entries behind a tombstone belong to a later life, whose creation is missing.
+        // The entries are deleted: they belong to a later life, whose creation was in a missing
+        // round.
         writer.deleteEntries(groupId, 0);
         writer.putCheckpoint(groupId, null);
       } else {
@@ -128,7 +129,9 @@ final class GroupSalvage {
     }
   }
 
-  /** A damaged meta row ends the repair, because a replica cannot be held without it. */
+  /**
+   * Reads a meta row. A damaged one fails the repair, because a replica cannot be held without it.
+   */
   private @Nullable GroupMeta metaOf(long groupId, ReadOptions when) throws RocksDBException {
     byte[] row = files.db().get(files.meta(), when, Keys.group(groupId));
     return row == null ? null : GroupMeta.decode(row, groupId);
@@ -175,7 +178,7 @@ final class GroupSalvage {
         throws RocksDBException {
       boolean isAlone = before != null && isAlone(before) && isAlone(meta);
       if (before != null && (checkpoint == null || checkpoint.index() < start())) {
-        // The trim's checkpoint is missing, so the trim is taken back.
+        // The trim is undone, because its checkpoint is missing.
         meta =
             meta.withStart(
                 new LogStart(before.prev(), before.startOffset(), before.startTimestampMs()));
@@ -193,7 +196,8 @@ final class GroupSalvage {
       if (!joins && before != null && start() <= before.commitIndex()) {
         meta = with(meta, meta.commitIndex(), before.configs());
       }
-      // A later commit index may cover entries that the missing rounds have replaced.
+      // The later commit index counts only if the entries join, or the replica is alone. Otherwise
+      // it may cover entries that the missing rounds have replaced.
       long commit = joins || isAlone ? Math.max(trusted, meta.commitIndex()) : trusted;
       if (!fits(checkpoint, end) && fits(earlier, end)) {
         checkpoint = earlier;
@@ -218,8 +222,9 @@ final class GroupSalvage {
     }
 
     /**
-     * Keeps a committed hole before this index. Entries of one term on both sides come from one
-     * leader, so they prove each other and the term between them.
+     * Tries to keep a hole of committed entries before this index, for other replicas to fill. It
+     * needs the same term on both sides: such entries come from one leader, so they belong to one
+     * log.
      */
     private boolean maybeSpan(long index) {
       long last = index - 1;
@@ -255,7 +260,7 @@ final class GroupSalvage {
       }
     }
 
-    /** Whether a checkpoint is of an entry of the log that ends there. */
+    /** Whether a checkpoint matches an entry of the log, if the log ends at {@code end}. */
     private boolean fits(@Nullable Checkpoint one, long end) {
       if (one == null || one.index() < start() || one.index() > end) {
         return false;
@@ -277,7 +282,10 @@ final class GroupSalvage {
       return true;
     }
 
-    /** A trimmed log keeps a checkpoint that is ahead of it, as after a reset. */
+    /**
+     * Ends the log at an index. A trimmed log keeps its checkpoint even if that lies beyond the
+     * end.
+     */
     private void cut(long end, long commitIndex) throws RocksDBException {
       long commit = Math.min(commitIndex, end);
       List<PlacedConfig> configs = new ArrayList<>();

@@ -45,7 +45,8 @@ final class HeaderTable implements AutoCloseable {
     this.options = new ReadOptions().setVerifyChecksums(true).setFillCache(fillsCache);
     Backlog taken = files.backlog();
     RocksIterator opened = files.db().newIterator(files.headers(), options);
-    // Rows of an older backlog may have been replaced in RocksDB.
+    // The iterator is opened again if the backlog was replaced meanwhile, because RocksDB may then
+    // have newer rows than the old backlog.
     while (taken != files.backlog()) {
       opened.close();
       taken = files.backlog();
@@ -56,9 +57,9 @@ final class HeaderTable implements AutoCloseable {
   }
 
   /**
-   * One header of an entry that is known to be there. Looks at files until it is found; an iterator
-   * looks at all of them, and so fails on damage that a newer row covers. An unreadable header is
-   * derived from the entry's row.
+   * One header of an entry that is known to be there. It uses a point look-up, which stops at the
+   * newest file with the row. An iterator reads all files, and so fails on damage that a newer row
+   * covers. An unreadable header is derived from the entry's row.
    */
   static Row one(RocksFiles files, long groupId, long index) {
     StoreException failure;
@@ -83,8 +84,8 @@ final class HeaderTable implements AutoCloseable {
   }
 
   /**
-   * The header that an entry's row gives; null if none. A row in a hole may be that of a replaced
-   * entry.
+   * Derives a header from its entry's row; null if there is none. It never uses a row in a hole,
+   * which may be that of a replaced entry.
    */
   static byte @Nullable [] derive(RocksFiles files, long groupId, long index)
       throws RocksDBException {

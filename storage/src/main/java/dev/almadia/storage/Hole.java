@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * Entries among which some were lost when a damaged table file left RocksDB.
+ * A range of entries of which some were lost when a damaged table file was taken out of RocksDB.
  *
  * @param table the number of that file
  * @param unreadPosition a byte of them that the device has refused, and may deliver later; -1 if

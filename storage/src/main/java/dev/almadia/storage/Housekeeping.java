@@ -103,7 +103,7 @@ final class Housekeeping implements AutoCloseable {
 
   /** Whether a synced round would free disk space. */
   boolean wantsSync() {
-    // An idle log writer calls nothing else.
+    // Background failures are checked here, because an idle log writer calls nothing else.
     fileWork.check();
     payloads.maybeCollect();
     return freed.isWaiting() || payloads.wantsSync() || (room.isScarce() && canReleaseJournal());
@@ -125,7 +125,7 @@ final class Housekeeping implements AutoCloseable {
       if (StoreErrors.damagedTable(e) == 0) {
         throw e;
       }
-      // The journal keeps its files until the next flush.
+      // With 0, the journal keeps all its files until the next flush.
       files.damage().suspect(e);
       return 0;
     }

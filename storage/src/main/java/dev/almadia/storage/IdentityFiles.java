@@ -62,7 +62,7 @@ final class IdentityFiles {
     return identity;
   }
 
-  /** Without it the broker is as safe as it was in version 0.1: a full disk must not stop it. */
+  /** Updates the copy. A failure is only logged, because a full disk must not stop the broker. */
   private static void keepCopy(Path copy, byte[] content, CrashPoints points) {
     try {
       if (!Files.exists(copy) || !Arrays.equals(FileContent.of(copy).toArray(), content)) {
@@ -74,8 +74,9 @@ final class IdentityFiles {
   }
 
   /**
-   * Before the broker is in a cluster the identity still changes, and an old one could make it vote
-   * twice. From then on only its security mark changes.
+   * Restores the identity from its copy; null if that cannot be used. A copy from before the broker
+   * joined a cluster is refused, because a stale one could make the broker vote twice. After the
+   * join, only the security mark changes.
    */
   private static @Nullable DirectoryIdentity restore(Path copy, Path file, CrashPoints points)
       throws IOException {

@@ -11,7 +11,9 @@ import java.util.Map;
  * each flush, and 1 TB could take 650,000.
  */
 final class JoinPlan {
-  /** A trim frees only whole files, so a joined file holds about this part of its log at most. */
+  /**
+   * A joined file holds at most about 1/LOG_PART of its log, since a trim frees only whole files.
+   */
   private static final int LOG_PART = 8;
 
   /**

@@ -50,7 +50,9 @@ final class Journal implements AutoCloseable {
   /** The page size of the page cache. On machines with larger pages, some pages are read first. */
   static final int PAGE_BYTES = 4096;
 
-  /** New files grow by so much: little beside a large round, and seldom with small ones. */
+  /**
+   * New files grow in steps of this size: small beside a large round, and rare with small rounds.
+   */
   private static final int GROWTH_BYTES = 256 << 10;
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(GROWTH_BYTES);
@@ -154,7 +156,7 @@ final class Journal implements AutoCloseable {
     int recordEnd = record.limit();
     record.limit(recordEnd + (int) (pagesEnd - end));
     record.put(recordEnd, ZEROS, 0, (int) (pagesEnd - end));
-    // Also a write that fails may change the file.
+    // This is set before the write, because a write that fails may change the file too.
     unsynced = true;
     SafeFiles.writeFully(isDirect ? directChannel() : channel, record, position);
     lastRound++;
@@ -182,7 +184,7 @@ final class Journal implements AutoCloseable {
     return false;
   }
 
-  /** Goes on in this file of the journal's folder if a round fits into it, and says whether. */
+  /** Continues in this file of the journal's folder if a round fits into it, and says whether. */
   boolean goOnInAllocated(Path allocated, int roundBytes) throws IOException {
     if (allocated.toFile().length() < roundedUp(roundBytes, PAGE_BYTES)) {
       return false;
@@ -221,7 +223,7 @@ final class Journal implements AutoCloseable {
     try {
       SafeFiles.writeFully(channel, ZEROS.duplicate().limit((int) (size - from)), from);
     } catch (IOException e) {
-      // The zeros only make later syncs faster.
+      // A full disk is no failure here, because the zeros only make later syncs faster.
       if (!FullDisk.isCause(e)) {
         throw e;
       }
@@ -244,7 +246,7 @@ final class Journal implements AutoCloseable {
 
   /** Goes on in an old file, or in a new one. Changes nothing if there is no space for its name. */
   private void goOnIn(@Nullable Path old) throws IOException {
-    // Later syncs cover only the next file.
+    // The present file is synced now, because later syncs cover only the next one.
     sync();
     JournalFile next = file.next();
     FileChannel opened = old == null ? create(next) : rename(old, next);
@@ -261,7 +263,8 @@ final class Journal implements AutoCloseable {
   private FileChannel rename(Path old, JournalFile next) throws IOException {
     points.before(DurableStep.JOURNAL_FILE);
     Files.move(old, next.path(), StandardCopyOption.ATOMIC_MOVE);
-    // First, or a crash might leave new rounds under the old number.
+    // The new name is synced before any write, or a crash could leave new rounds under the old
+    // number.
     SafeFiles.syncDirectory(next.folder());
     points.after(DurableStep.JOURNAL_FILE);
     return FileChannel.open(next.path(), StandardOpenOption.WRITE);
@@ -278,7 +281,8 @@ final class Journal implements AutoCloseable {
    * @param isScarce disk space is low, so only one free file is kept
    */
   void release(long flushedRound, boolean isScarce, Keeper keeper) throws IOException {
-    // As many will be needed again; what only a slow moment needed goes.
+    // It keeps as many free files as are full now, since the next flush will need as many. The
+    // surplus from a slow period is deleted.
     int needed = isScarce ? 1 : full.size();
     while (!full.isEmpty() && full.element().lastRound() <= flushedRound) {
       FullFile flushed = full.element();
@@ -288,7 +292,8 @@ final class Journal implements AutoCloseable {
         continue;
       }
       Path released = flushed.file().path();
-      // One that had to take a single larger round would keep that size for ever.
+      // A file that one oversized round has enlarged is not reused, because it would keep that
+      // size.
       if (free.size() < needed
           && Files.size(released) <= fileBytes
           && !retired.contains(released)) {
@@ -302,7 +307,7 @@ final class Journal implements AutoCloseable {
     }
   }
 
-  /** Takes an emptied payload file for later rounds, unless it has enough. */
+  /** Takes an emptied payload file for reuse, unless there are enough free files. */
   boolean recycle(Path emptied, long bytes) {
     return free.size() < FREE_FILES_MAX
         && bytes <= fileBytes
@@ -325,12 +330,12 @@ final class Journal implements AutoCloseable {
     return lastRound;
   }
 
-  /** All rounds up to this one are on stable storage: with each full file, too. */
+  /** All rounds up to this one are on stable storage. Each change of files raises it too. */
   long syncedRound() {
     return syncedRound;
   }
 
-  /** The first round of the file that is written now, also if it is still to come. */
+  /** The first round of the current file, even if that round is not written yet. */
   long firstRound() {
     return firstRound;
   }

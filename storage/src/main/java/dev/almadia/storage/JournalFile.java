@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * One journal file. It holds consecutive rounds; a recycled file has old content after them.
  *
  * @param folder where it is
- * @param number the journal goes on from one to the next higher
+ * @param number rises by one from each file to the next
  */
 record JournalFile(Path folder, long number) {
   private static final String SUFFIX = ".journal";
@@ -91,7 +91,8 @@ record JournalFile(Path folder, long number) {
    */
   FileContent read(ByteBuffer buffer) throws IOException {
     try (FileChannel channel = FileChannel.open(path(), StandardOpenOption.READ)) {
-      // A full one of the largest has a byte more than a buffer: it is of the padding.
+      // The largest file has one byte more than a buffer can hold. That byte is padding, and is
+      // left out.
       int bytes = (int) Math.min(channel.size(), Integer.MAX_VALUE);
       ByteBuffer into = buffer;
       if (buffer.isReadOnly() || buffer.capacity() < bytes) {

@@ -18,9 +18,7 @@ final class JournalNames {
   private static final Logger LOG = LoggerFactory.getLogger(JournalNames.class);
   private static final Pattern ANY_DIGITS = Pattern.compile("(\\p{Nd}{8,18})\\.journal");
 
-  /**
-   * Exists from before the first file is renamed until all are, so that a crash changes nothing.
-   */
+  /** This file exists while files are renamed, so that a start after a crash finishes the job. */
   private static final String RENAMING = "renaming";
 
   private JournalNames() {}
@@ -61,8 +59,8 @@ final class JournalNames {
 
   /** The file's number, or -1 if it is not of the journal. */
   private static long number(Path file) {
-    // A path's own text is in the system's encoding, which may lack these digits; a URI is in
-    // UTF-8.
+    // The name is taken from the URI, which is in UTF-8. A path's own text is in the system's
+    // encoding, which may lack these digits.
     String path = file.toUri().getPath();
     Matcher name = ANY_DIGITS.matcher(path.substring(path.lastIndexOf('/') + 1));
     return name.matches() ? Long.parseLong(name.group(1)) : -1;

@@ -83,7 +83,8 @@ final class JournalSalvage implements AutoCloseable {
     } else if (family == RocksFiles.HEADERS && !isRange && value.hasRemaining()) {
       long groupId = key.getLong(0);
       long index = key.getLong(Long.BYTES);
-      // A payload that moves into RocksDB brings its old header again.
+      // A header that is already stored is no new entry: a payload that moves into RocksDB writes
+      // its header again.
       if (atGap != null && !isStored(groupId, index, value)) {
         written.put(groupId, written.getOrDefault(groupId, GroupSalvage.Written.NONE).with(index));
       }
@@ -103,7 +104,7 @@ final class JournalSalvage implements AutoCloseable {
     }
   }
 
-  /** Headers have checksums of their own, so they show what a damaged round held. */
+  /** Searches damaged bytes for headers, whose own checksums show what a damaged round held. */
   private void findHeaders(ByteBuffer content, int from, int end) {
     int rowAt = Long.BYTES + Keys.ENTRY_KEY_BYTES;
     for (int at = from; at + rowAt + HeaderCodec.ROW_BYTES <= end; at++) {

@@ -38,7 +38,7 @@ final class JournalScan {
 
   private LongPredicate mayLackPayloads = round -> false;
 
-  /** A whole file at a time. */
+  /** The buffer for one whole file. */
   private ByteBuffer content = ByteBuffer.allocateDirect(0);
 
   /** One round, followed by the spare bytes that the journal needs. */
@@ -61,7 +61,8 @@ final class JournalScan {
     if (strict.damage() == null) {
       this.trail = strict;
     } else {
-      // Only now is it known which of the bad rounds were synced.
+      // A second pass accepts synced rounds that lack only payloads. Only the first pass could tell
+      // which of the bad rounds were synced.
       mayLackPayloads = strict::misses;
       this.trail = follow(markedRound);
     }
@@ -172,7 +173,9 @@ final class JournalScan {
     checkReached(nextRound - 1);
   }
 
-  /** A later read of a file can fail although the first one has succeeded. */
+  /**
+   * Fails if this pass over the files has ended before the first one did, as after a read error.
+   */
   void checkReached(long round) {
     if (round < lastRound()) {
       throw new StoreException(
@@ -239,7 +242,8 @@ final class JournalScan {
   }
 
   private void begin(PayloadPlacer placer, JournalFile file, RoundCursor round) {
-    // No place may point to a flipped bit.
+    // A corrected round gets no places, so its payloads go into RocksDB: the file still has the
+    // flipped bit.
     placer.begin(
         new JournalPlace(file.number(), round.start()),
         round.end() - round.start(),
@@ -256,7 +260,8 @@ final class JournalScan {
             "{} at byte {}: a batch is damaged, and the rest of its round is kept; see 'almadia cluster health'",
             file.path(),
             round.start());
-        // Only a failed read, which may pass, is worth a format that version 0.1 refuses.
+        // The payloads stay in the journal, where a later read may succeed. That raises the format
+        // to one that version 0.1 refuses, which only a read error justifies.
         if (placer.hasFormat() || !wasReadable(file)) {
           placer.placeAll();
         }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * journal is damaged.
  */
 final class JournalValidator {
-  /** The end of what is sound. */
+  /** The position at which the usable rounds end. */
   record End(Path file, long endByte) {}
 
   private record Start(long round, Path file, long startByte) {}
@@ -63,7 +63,7 @@ final class JournalValidator {
     this.highestRound = flushedRound;
   }
 
-  /** All that one file holds; files come in the order of their numbers. */
+  /** Takes the rounds of one file. Files must come in the order of their numbers. */
   void follow(Path file, FileContent content, RoundCursor rounds) {
     int soundEnd = 0;
     int nextAt = 0;
@@ -83,7 +83,7 @@ final class JournalValidator {
       onBad(file, soundEnd);
     }
     noteHidden(file, content, nextAt);
-    // A large round begins on a page of its own.
+    // The next page is checked too, because a large round begins on a page of its own.
     noteHidden(file, content, (long) nextAt + Math.floorMod(-nextAt, Journal.PAGE_BYTES));
   }
 
@@ -99,7 +99,7 @@ final class JournalValidator {
     hidden = page < 0 ? null : FileContent.refusal(file, page);
   }
 
-  /** Bytes that are no round, torn, damaged or left from before. */
+  /** Notes bytes that are no valid round: they are torn, damaged, or left from an earlier use. */
   void onBad(Path file, long startByte) {
     noteBad(file + " at byte " + startByte + ": no valid round");
   }
@@ -138,7 +138,7 @@ final class JournalValidator {
     }
   }
 
-  /** The last round that is there with all before it. */
+  /** The last round before the first gap. */
   long lastRound() {
     return neededRound - 1;
   }

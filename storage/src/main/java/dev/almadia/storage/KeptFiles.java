@@ -33,10 +33,10 @@ final class KeptFiles<K> implements AutoCloseable {
   private final Opener<K> opener;
 
   // All that follows is guarded by this.
-  /** The last one was used last. */
+  /** The most recently used file is last. */
   private final Deque<Kept<K>> kept = new ArrayDeque<>();
 
-  /** A file that was in use while this rose may have been forgotten, so it is not kept. */
+  /** Counts the calls of forget. A file that was in use during one may be stale, and is closed. */
   private long forgets;
 
   private boolean isClosed;

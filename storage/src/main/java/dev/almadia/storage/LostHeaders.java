@@ -31,7 +31,7 @@ final class LostHeaders {
   private final long fileBytes;
   private final Map<Long, List<PayloadShare>> shares = new HashMap<>();
 
-  /** By group, the blocked headers whose entries have no row. */
+  /** By group, the blocked headers (see {@link MendedRows}) whose entries have no row. */
   private final Map<Long, NavigableSet<Long>> wanted = new TreeMap<>();
 
   /** By group, the wanted headers that a round has given. Some may be of truncated entries. */
@@ -91,7 +91,7 @@ final class LostHeaders {
     return wanted;
   }
 
-  /** Leaves out the shares of discarded logs. */
+  /** Reads all payload shares, except those of discarded logs. */
   private void readShares() throws RocksDBException {
     Map<Long, JournalPlace> discards = new HashMap<>();
     try (RocksIterator all = files.db().newIterator(files.family(RocksFiles.SHARES))) {
@@ -116,10 +116,13 @@ final class LostHeaders {
         .filter(share -> index >= share.firstIndex() && index <= share.lastIndex());
   }
 
-  /** Behind the commit index, a blocked header exists if anything else tells of its entry. */
+  /**
+   * Derives the headers from the commit index on. An uncommitted entry is taken to exist if its
+   * row, a payload share or a hole shows it.
+   */
   private void deriveTail(long groupId, GroupMeta meta) throws RocksDBException {
     boolean exists = true;
-    // The last committed header has the term that the others must follow.
+    // It starts at the last committed header, whose term the later ones must follow.
     for (long index = Math.max(meta.commitIndex(), meta.prev().index() + 1); exists; index++) {
       byte[] key = Keys.entry(groupId, index);
       if (rows.maybeRenew(key)) {
@@ -137,8 +140,8 @@ final class LostHeaders {
   }
 
   /**
-   * A gap can span whole logs. Only their newest blocked headers fit into its bytes; older files
-   * have the others.
+   * Derives the committed headers in a gap, newest first. A gap's keys can span whole logs, so it
+   * stops after as many as fit into the gap's bytes. Older files have the other headers.
    */
   private void deriveCommitted(long groupId, GroupMeta meta, TableFile.Gap gap)
       throws RocksDBException {
@@ -223,9 +226,9 @@ final class LostHeaders {
   }
 
   /**
-   * A share can reach past the log's end. An entry of an earlier term was truncated. One of the
-   * same term as its predecessor belongs behind that. Any other is in doubt, because a term begins
-   * with a small entry.
+   * Finds a log's last index, because a share can reach past it. A header from a round belongs to
+   * the log if it has its predecessor's term, and was truncated if it has an earlier one. One with
+   * a later term is in doubt and is dropped, because a term begins with a small entry.
    */
   private long endOf(long groupId, GroupMeta meta) throws RocksDBException {
     long term = meta.prev().term();

@@ -59,7 +59,7 @@ final class LostRows {
     }
   }
 
-  /** Null for a group that cannot start anyway. */
+  /** Decodes a meta row; null if it is damaged or newer. Such a group cannot start anyway. */
   private static @Nullable GroupMeta decode(long groupId, byte[] row) {
     try {
       return GroupMeta.decode(row, groupId);
@@ -98,7 +98,10 @@ final class LostRows {
     return holes;
   }
 
-  /** An older row may stay only in a hole, where no header is derived from it. */
+  /**
+   * Deletes a log's stale rows, and records its lost entries as holes. The row of a replaced entry
+   * may stay only in a hole, where no header is derived from it.
+   */
   private void replaceEntries(long groupId, GroupMeta meta, List<TableFile.Gap> gaps)
       throws RocksDBException {
     long lastIndex;
@@ -108,16 +111,18 @@ final class LostRows {
       hideBelowLargeEntries(headers, groupId, meta.prev().index() + 1, lastIndex);
     } catch (StoreException e) {
       if (!gaps.isEmpty() || mayHaveRangeDelete(groupId)) {
-        // Only the headers can tell the lost entries from those that they had replaced.
+        // The mending stops here, because only the headers can tell the lost entries from those
+        // that they had replaced.
         throw e;
       }
-      // Its headers will be derived from these rows.
+      // This log has lost no row. Its unreadable headers will be derived from the rows.
       return;
     }
     for (TableFile.Gap gap : gaps) {
       long fromIndex = Math.max(gap.fromIndex(groupId), meta.prev().index() + 1);
       long toIndex = Math.min(gap.toIndex(groupId), lastIndex);
-      // The gap begins with its last readable row. Only as many follow as fit into its bytes.
+      // Rows that RocksDB can still read are written again, from the gap's start on. It stops after
+      // as many as fit into the gap's bytes.
       long leftBytes =
           groupId == Keys.groupOfEntry(gap.from()) ? Math.min(gap.bytes(), table.size()) : 0;
       for (; fromIndex <= toIndex && leftBytes > 0; fromIndex++) {
@@ -136,13 +141,16 @@ final class LostRows {
     return new TableFile.Gap(table.smallestKey(), table.largestKey(), table.size(), -1);
   }
 
-  /** A range delete widens the file's keys to an end of its group. */
+  /** Whether the file may have a range delete of a group, which extends its keys to a log's end. */
   private boolean mayHaveRangeDelete(long groupId) {
     return allKeys().holds(Keys.entry(groupId, 0))
         || allKeys().holds(Keys.entry(groupId, Long.MAX_VALUE));
   }
 
-  /** A large entry has no row, so only a delete hides the row of the entry that it replaced. */
+  /**
+   * Deletes stale rows under large entries. A large entry has no row of its own, so only a delete
+   * hides the row of the entry that it replaced.
+   */
   private void hideBelowLargeEntries(
       HeaderTable headers, long groupId, long firstIndex, long lastIndex) throws RocksDBException {
     long toIndex = Math.min(lastIndex, allKeys().toIndex(groupId));
@@ -154,7 +162,8 @@ final class LostRows {
           rows.keep(Keys.entry(groupId, index), null);
         }
       } catch (StoreException e) {
-        // A header without a copy lies in a hole.
+        // An unreadable header is skipped, because it lies in a hole. Only another damaged file is
+        // an obstacle.
         if (StoreErrors.damagedTable(e) != 0) {
           throw e;
         }
@@ -182,7 +191,7 @@ final class LostRows {
                 "the table file " + DamagedTable.nameOf(number) + " " + fault)));
   }
 
-  /** An older row may lack a vote, so only the memory of a running store can replace one. */
+  /** Rewrites lost meta rows from a running store's memory, since older rows may lack a vote. */
   private void replaceMetaRows(Predicate<byte[]> isInGap)
       throws RocksDBException, IOException, TableMender.Obstacle {
     GroupTable known = running;
@@ -197,8 +206,8 @@ final class LostRows {
           if (value != null && Keys.isGroup(key) && isInGap.test(key)) {
             long groupId = Keys.groupOfMeta(key);
             GroupMeta meta = decode(groupId, value);
-            // Memory has all replicas except the destroyed ones. An unusable row must stay
-            // unusable.
+            // A group that memory lacks was destroyed, so it gets a tombstone. An unusable row must
+            // stay unusable.
             rows.keep(
                 key,
                 meta == null
@@ -210,14 +219,15 @@ final class LostRows {
         });
   }
 
-  /** Any checkpoint will do that the entries can follow. */
+  /** Replaces lost checkpoints by older ones that the log's remaining entries can follow. */
   private void replaceCheckpoints(Predicate<byte[]> isInGap)
       throws RocksDBException, IOException, TableMender.Obstacle {
     Map<Long, Long> neededIndexes = new TreeMap<>();
     for (Map.Entry<Long, GroupMeta> group : groups.entrySet()) {
       byte[] key = Keys.state(group.getKey());
       if (isInGap.test(key) && !rows.maybeRenew(key)) {
-        // A running replica may trim its log up to the checkpoint that it has written.
+        // The replacement must not be older than a running replica's checkpoint, because the
+        // replica may trim its log up to that.
         GroupState state = running == null ? null : running.states().get(group.getKey());
         long index =
             Math.max(group.getValue().prev().index(), state == null ? 0 : state.checkpointIndex());
@@ -246,7 +256,7 @@ final class LostRows {
     }
   }
 
-  /** Begins with the newest file. */
+  /** Visits the rows of the family's other files, the newest file first. */
   private void scanOtherFiles(TableFile.Visitor<RocksDBException> visitor)
       throws RocksDBException, IOException {
     for (LiveFileMetaData other : files.db().getLiveFilesMetaData()) {
@@ -257,8 +267,8 @@ final class LostRows {
   }
 
   /**
-   * A missing share would free a needed file, so all shares are derived from the headers. One too
-   * many only delays that.
+   * Derives all payload shares from the headers again. A missing share would free a file that is
+   * still needed, while a surplus one only delays the freeing.
    */
   private void replaceShares() throws RocksDBException {
     try (ReadOptions options = new ReadOptions().setFillCache(false);
@@ -282,7 +292,9 @@ final class LostRows {
     }
   }
 
-  /** Format 7 had the place of a large payload in the entry's row. */
+  /**
+   * The place of a large payload in an entry's row, where format 7 kept it; null if it has none.
+   */
   private @Nullable JournalPlace placeInLog(long groupId, byte[] key, byte[] header)
       throws RocksDBException {
     boolean isLarge =

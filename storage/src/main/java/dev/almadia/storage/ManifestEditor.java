@@ -36,7 +36,8 @@ final class ManifestEditor {
   record Place(int familyId, int level, long number) {}
 
   /**
-   * Takes a file off the list; on stable storage when it returns. The next opening deletes it.
+   * Removes a table file from the manifest; on stable storage when it returns. The next opening
+   * deletes it.
    *
    * @param store the database's directory. It must have been opened and closed by this process, so
    *     that the list has no torn end

@@ -51,7 +51,7 @@ final class MendedRows implements AutoCloseable {
     }
   }
 
-  /** Uses the block cache, because the next key is mostly in the same block. */
+  /** Reads a row through the block cache, because the next key is mostly in the same block. */
   private byte @Nullable [] get(byte[] key) throws RocksDBException {
     return files.db().get(files.family(family), key);
   }
@@ -59,7 +59,8 @@ final class MendedRows implements AutoCloseable {
   private void checkBlocked(RocksDBException failure) throws RocksDBException {
     long number = StoreErrors.damagedTable(failure);
     if (number == StoreErrors.UNNAMED && firstUnopened == 0) {
-      // RocksDB lists a family's files in the order of a look-up.
+      // The first damaged file in the list is the cause, because RocksDB lists a family's files in
+      // the order of a look-up.
       firstUnopened =
           TableBounds.damaged(
                   files.db().getLiveFilesMetaData().stream()
@@ -122,8 +123,8 @@ final class MendedRows implements AutoCloseable {
   }
 
   /**
-   * Makes all rows durable. It cannot let RocksDB wait, which repeats a failed flush for ever in
-   * this mode.
+   * Makes all rows durable. It polls instead of letting RocksDB wait, because in this mode RocksDB
+   * repeats a failed flush for ever.
    */
   void flush() throws RocksDBException {
     try (FlushOptions soon = new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
@@ -138,7 +139,7 @@ final class MendedRows implements AutoCloseable {
     unflushedBytes = 0;
   }
 
-  /** RocksDB does not tell the cause. On a full disk a running store waits, and begins again. */
+  /** The error for a failed flush. RocksDB gives no cause, so the free space tells a full disk. */
   private StoreException failedFlush() {
     String what = "the rows of " + DamagedTable.nameOf(table) + " cannot be written again";
     return files.journalFolder().toFile().getUsableSpace() < unflushedBytes + FILE_COST_BYTES

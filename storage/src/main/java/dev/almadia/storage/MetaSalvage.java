@@ -31,8 +31,8 @@ final class MetaSalvage {
       if (applied > meta.commitIndex() && applied <= last) {
         meta = meta.withCommitIndex(applied);
       }
-      // A trim needs a checkpoint. The entry that orders it follows the new start, so it is still
-      // there.
+      // The log start is taken from the newest applied trim. That trim's entry lies after the new
+      // start, so it is still there. Without a checkpoint there was no trim.
       for (long index = last; applied > 0 && index > old.prev().index(); index--) {
         if (headers.get(index).kind() == EntryKind.LOG_START) {
           LogStart start =
@@ -48,7 +48,8 @@ final class MetaSalvage {
       }
       return meta;
     } catch (StoreException | IllegalArgumentException e) {
-      // The plan names the group as damaged if the row does not fit its log.
+      // The row stays as far as it has got. If it does not fit its log, the repair's plan names the
+      // group as damaged.
       return meta;
     }
   }

@@ -55,7 +55,7 @@ final class MetaTables {
     }
   }
 
-  /** Of two files with the same key, the earlier one has the newer row. */
+  /** The files of meta, ordered so that the first one with a key has its newest row. */
   static List<RocksManifest.Table> newestFirst(RocksManifest manifest) {
     return manifest.tables().stream()
         .filter(table -> table.family() == RocksFiles.META)

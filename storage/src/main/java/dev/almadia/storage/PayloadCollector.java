@@ -135,7 +135,7 @@ final class PayloadCollector implements AutoCloseable {
         unreadable.values().removeIf(this::hasEnded);
         census = new PayloadCensus(files, fileSizes, groups, unreadable.keySet());
       } finally {
-        // A nearly full disk needs its space more than the processor.
+        // On a nearly full disk, processor time does not lengthen the pause: space is more urgent.
         boolean isUrgent = room.freeBytes() < room.deviceBytes() / URGENT_PART;
         long cpuNanos = isUrgent ? 0 : threads.getCurrentThreadCpuTime() - startCpuNanos;
         pauseNanos = CensusSchedule.pauseAfter(System.nanoTime() - startNanos, cpuNanos);
@@ -196,7 +196,8 @@ final class PayloadCollector implements AutoCloseable {
       submit(new Step(List.of(), unneeded));
     }
     for (long file : census.lostFiles()) {
-      // Its shares go once all its entries are repaired.
+      // A missing file is emptied too, so that its shares are deleted once all its entries are
+      // repaired.
       if (!census.isPinned(file)) {
         empty(file, census);
       }

@@ -91,8 +91,8 @@ final class PayloadFiles implements AutoCloseable {
     Files.move(file.path(), file.payloadPath(), StandardCopyOption.ATOMIC_MOVE);
     points.after(DurableStep.PAYLOAD_RENAME);
     try (FileChannel channel = FileChannel.open(file.payloadPath(), StandardOpenOption.WRITE)) {
-      // A recycled file has a stale end. A short one stays, so that the next use need not grow the
-      // file.
+      // The stale end of a recycled file is cut off. A short one stays, so that the next use need
+      // not grow the file.
       if (usedBytes < channel.size() - channel.size() / STALE_PART) {
         points.before(DurableStep.PAYLOAD_CUT);
         var unused = channel.truncate(usedBytes);
@@ -108,7 +108,7 @@ final class PayloadFiles implements AutoCloseable {
     try {
       return !PayloadShare.inFile(files, file.number()).isEmpty();
     } catch (RocksDBException e) {
-      return true; // The census reports it.
+      return true; // The file is kept, and the census reports the failure.
     }
   }
 
@@ -147,7 +147,9 @@ final class PayloadFiles implements AutoCloseable {
     } while (leftBytes > 0);
   }
 
-  /** The entry may have been trimmed, truncated or replaced since it was read. */
+  /**
+   * Whether a move is still valid. Its entry may have been trimmed, truncated or replaced since.
+   */
   private boolean isCurrent(PayloadCollector.Move move) {
     GroupState state = groups.states().get(move.groupId());
     long index = move.entry().index();
@@ -171,7 +173,8 @@ final class PayloadFiles implements AutoCloseable {
     for (long file : emptied) {
       Path path = new JournalFile(files.journalFolder(), file).payloadPath();
       Long bytes = sizes.remove(file);
-      // A socket may still be sending a lent file, and must not get another topic's records.
+      // A lent file is deleted instead of recycled: a socket may still be sending it, and must not
+      // get another topic's records.
       boolean wasLent = files.payloads().recall(file);
       if (bytes != null
           && (wasLent || room.isScarce() || !Files.exists(path) || !journal.recycle(path, bytes))) {
@@ -187,7 +190,7 @@ final class PayloadFiles implements AutoCloseable {
     }
   }
 
-  /** If a power loss brings the file back, the next census frees it again, so nothing is synced. */
+  /** Deletes a file without a sync. If a power loss brings it back, the next census frees it. */
   private void delete(long number, long dueNanos) {
     long stepNanos = System.nanoTime();
     Path file = new JournalFile(files.journalFolder(), number).payloadPath();

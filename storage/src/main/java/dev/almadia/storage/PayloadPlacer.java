@@ -16,8 +16,8 @@ import org.rocksdb.WriteBatch;
  */
 final class PayloadPlacer {
   /**
-   * Below this share of large payloads a kept file would be mostly waste, and would be emptied at
-   * once.
+   * Payloads stay in the journal only if at least this part of the last file was large payloads.
+   * Otherwise a kept file would be mostly waste, and would be emptied at once.
    */
   private static final double LARGE_SHARE_MIN = 0.8;
 
@@ -36,7 +36,7 @@ final class PayloadPlacer {
   private boolean placesAll;
   private boolean wasMostlyLarge = true;
 
-  // Of the current file.
+  // All bytes of the current file, and those of its large payloads.
   private long allBytes;
   private long largeBytes;
 
@@ -48,7 +48,7 @@ final class PayloadPlacer {
     isAllowed = hasFormat;
   }
 
-  /** Whether the directory can have places. */
+  /** Whether the directory's format allows rows that point into the journal. */
   boolean hasFormat() {
     return hasFormat;
   }
@@ -135,8 +135,8 @@ final class PayloadPlacer {
   }
 
   /**
-   * Ends a group's earlier shares. Indexes cannot tell that, because a rebuilt replica uses them
-   * again.
+   * Records that a group's earlier shares are void. Indexes cannot show that, because a rebuilt
+   * replica uses them again.
    */
   void discard(WriteBatch batch, long groupId, int operationAt) throws RocksDBException {
     if (hasFormat) {

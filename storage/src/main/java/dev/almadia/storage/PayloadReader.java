@@ -18,14 +18,14 @@ final class PayloadReader implements AutoCloseable {
   private final Path folder;
   private final KeptFiles<JournalFile> open = new KeptFiles<>(JournalFile::openToRead);
 
-  /** The payload files, and whether each was lent. */
+  /** The payload files, and whether each one's path was lent to a sender that reads it itself. */
   private final Map<Long, Boolean> lent = new ConcurrentHashMap<>();
 
   PayloadReader(Path folder) {
     this.folder = folder;
   }
 
-  /** The caller checks the bytes against the entry's checksum. */
+  /** Reads a payload. The caller checks the bytes against the entry's checksum. */
   ByteBuffer read(long groupId, long index, JournalPlace place, int bytes, ReadBuffers buffers) {
     JournalFile file = new JournalFile(folder, place.file());
     ByteBuffer payload = buffers.take(bytes).slice();

@@ -17,10 +17,13 @@ import org.slf4j.LoggerFactory;
 final class PayloadScrub {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadScrub.class);
 
-  /** What a share costs of a step, besides its payloads. */
+  /** Each share counts as this many bytes of a step, besides its payloads. */
   private static final int SHARE_BYTES = 1024;
 
-  /** A pass ends with the newest file of its start, so that it cannot chase the writer. */
+  /**
+   * The position at which a pass starts. The pass ends with the file that is newest now, so that it
+   * cannot chase the writer.
+   */
   static String start(RocksFiles files) {
     try (ReadOptions options = new ReadOptions().setFillCache(false);
         RocksIterator rows = files.db().newIterator(files.family(RocksFiles.SHARES), options)) {
@@ -67,7 +70,8 @@ final class PayloadScrub {
           }
         }
       }
-      // If the shares cannot be read, the check of their table file says so.
+      // The pass also ends if the shares cannot be read. The scrub of their table file reports
+      // that.
       return new ScrubStep(null, bytes, 0);
     }
   }

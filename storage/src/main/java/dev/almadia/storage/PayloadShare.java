@@ -21,7 +21,9 @@ import org.rocksdb.Slice;
  * @param start the place of the first payload
  */
 record PayloadShare(JournalPlace start, long groupId, long firstIndex, long lastIndex, int bytes) {
-  /** File numbers start at 1, so these keys sort before all shares. */
+  /**
+   * The key of a group's last discard. It sorts before all shares, since file numbers start at 1.
+   */
   static byte[] discardKey(long groupId) {
     return ByteBuffer.allocate(2 * Long.BYTES).putLong(0).putLong(groupId).array();
   }

@@ -117,7 +117,7 @@ final class Recovery {
     return directory.toFile().getUsableSpace() > 2 * bytes;
   }
 
-  /** A store whose creation never finished holds no acknowledged data. */
+  /** Makes empty folders. It deletes an unfinished store, which holds no acknowledged data. */
   private static void makeFolders(DataDirectory directory, Path store) throws IOException {
     CrashPoints points = directory.points();
     Path journal = journalOf(directory);
@@ -132,7 +132,7 @@ final class Recovery {
     points.after(DurableStep.STORE_MAKE);
   }
 
-  /** A file that is missing, or that the device cannot read, counts as damaged too. */
+  /** Translates a failure to open. A missing or unreadable file counts as damage too. */
   static StoreException doesNotOpen(Path store, RocksDBException e) {
     StoreException error = StoreErrors.of(e, "local storage in " + store + " does not open");
     String said = String.valueOf(e.getMessage());
@@ -166,7 +166,8 @@ final class Recovery {
     try {
       if (scan.lastRound() > scan.flushedRound()) {
         scan.replay(files, placer);
-        // So that however often a broker starts, it has not more to replay each time.
+        // The replayed rounds are flushed, so that repeated restarts do not have ever more to
+        // replay.
         room.maybeFlush();
       }
       return new Opened(files, journal, mark, room, placer);

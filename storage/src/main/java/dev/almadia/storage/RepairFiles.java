@@ -49,13 +49,13 @@ final class RepairFiles {
     }
   }
 
-  /** The name has the incarnation, because the folder stays when its broker begins anew. */
+  /** The next mark's path. It has the incarnation, since the folder outlives a fresh start. */
   private Path nextMark(Path kept) {
     return kept.resolve(directory.incarnation() + "." + NEXT_MARK);
   }
 
   /**
-   * Copies the store. Its files are replaced but never changed, so a second name is copy enough.
+   * Copies the store with hard links. That suffices, since files are replaced but never changed.
    */
   void copyStore() throws IOException {
     deleteCopy();
@@ -73,7 +73,7 @@ final class RepairFiles {
             ? kept.resolve("store")
             : Recovery.storeOf(directory);
     for (Path file : SafeFiles.filesIn(store)) {
-      // RocksDB makes its other files anew.
+      // Only these files are copied, because RocksDB makes its others anew.
       if (file.getFileName().toString().matches("[0-9]+\\.sst|CURRENT|(MANIFEST|OPTIONS)-[0-9]+")) {
         Files.createLink(storeCopy().resolve(file.getFileName()), file);
       }
@@ -146,7 +146,8 @@ final class RepairFiles {
     }
     Path store = Recovery.storeOf(directory);
     if (Files.exists(kept.resolve("store"))) {
-      // This is the result of the earlier attempt, which no broker has opened.
+      // The present store is deleted: it is the result of an earlier attempt, and no broker has
+      // opened it.
       Recovery.deleteTree(store);
     } else {
       Files.move(store, kept.resolve("store"));
@@ -179,13 +180,16 @@ final class RepairFiles {
     sync(kept.resolve("segments"));
     sync(kept);
     if (isRemoved) {
-      // The next Raft group with this id must not find them.
+      // The segments are deleted, so that the next Raft group with this id does not find them.
       Recovery.deleteTree(directory.path().resolve(segments));
       sync(directory.path().resolve("segments"));
     }
   }
 
-  /** No version opens a store without its mark. So a repair that is cut short must be repeated. */
+  /**
+   * Moves the synced mark away, and prepares the next. No version opens a store without its mark,
+   * so a repair that is cut short must be repeated.
+   */
   void moveMark(Path kept) throws IOException {
     Path mark = Recovery.markOf(directory);
     if (Files.exists(mark)) {

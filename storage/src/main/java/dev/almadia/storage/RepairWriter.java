@@ -34,7 +34,9 @@ final class RepairWriter implements AutoCloseable {
     this.end = end;
   }
 
-  /** Payloads go into RocksDB, so that nothing new points into the damaged journal. */
+  /**
+   * Writes a round with all payloads into RocksDB, so nothing new points into a damaged journal.
+   */
   void replay(ByteBuffer round, JournalPlace place) throws RocksDBException {
     batch.clear();
     placer.begin(place, round.remaining(), false);

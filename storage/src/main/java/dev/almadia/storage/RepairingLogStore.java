@@ -50,7 +50,7 @@ public final class RepairingLogStore implements LogStore {
   private final TableFileTasks watching = new TableFileTasks();
   private long lookedNanos = System.nanoTime();
 
-  /** Held for reading by those who use the store, for writing while another takes its place. */
+  /** Read-locked while the store is used, and write-locked while it is closed and opened again. */
   private final ReentrantReadWriteLock replacing = new ReentrantReadWriteLock();
 
   // Changed by the log writer thread, read by any.
@@ -87,7 +87,7 @@ public final class RepairingLogStore implements LogStore {
         List<Long> numbers =
             number == StoreErrors.UNNAMED ? findDamaged(directory) : List.of(number);
         if (!tried.addAll(numbers)) {
-          // The cause tells that a failed read may pass.
+          // An IOException as the cause tells the caller that the failed read may be temporary.
           String what = String.valueOf(e.getMessage());
           throw new StoreException(
               Reason.CORRUPT, what, what.contains("While pread") ? new IOException(what, e) : e);
@@ -130,7 +130,8 @@ public final class RepairingLogStore implements LogStore {
       present.write(round, onWritten);
     } catch (StoreException e) {
       long number = StoreErrors.damagedTable(e);
-      // A new file that fails its check is a failed write.
+      // Only files that RocksDB already lists are mended. A new file that fails its check is a
+      // failed write.
       List<Long> numbers =
           number == 0 ? List.of() : present.whileOpen(() -> present.files().tablesBehind(number));
       if (numbers.stream()
@@ -286,7 +287,8 @@ public final class RepairingLogStore implements LogStore {
       if (watch.due().isEmpty() || !store.hasRoomToReopen()) {
         return restored;
       }
-      // No group stays down because of rows that can be mended.
+      // The files are mended first, so that no group stays down because of rows that can be
+      // recovered.
       mend();
       store.loadGroups();
     }
@@ -366,7 +368,7 @@ public final class RepairingLogStore implements LogStore {
     return store.counters();
   }
 
-  /** For tests that harm it. */
+  /** The open store, for tests that damage it. */
   RocksLogStore opened() {
     return store;
   }

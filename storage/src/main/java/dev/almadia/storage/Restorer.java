@@ -24,7 +24,7 @@ import org.rocksdb.Slice;
 
 /**
  * Finds all Raft groups of an opened store, with a few seeks per group however long its log is. A
- * fault is recorded for its group and does not affect the others (A18).
+ * fault is recorded for its group and does not affect the others.
  */
 final class Restorer {
   private final RocksFiles files;
@@ -32,7 +32,7 @@ final class Restorer {
   private final Map<Long, GroupState> states;
   private final Map<Long, GroupFault> faults;
 
-  /** With what is known of the groups already: nothing in a store that was just opened. */
+  /** Starts with the groups that are already known. A store that was just opened has none. */
   Restorer(RocksFiles files, Map<Long, GroupState> states, Map<Long, GroupFault> faults) {
     this.files = files;
     this.reader = new EntryReader(files);
@@ -85,9 +85,7 @@ final class Restorer {
     }
   }
 
-  /**
-   * A damaged group keeps its life and its indexes, so that its entries can be read and repaired.
-   */
+  /** The bounds of a damaged group. It keeps its life and indexes, so that it can be repaired. */
   private GroupState boundsOf(long groupId, GroupMeta meta) {
     try (HeaderTable headers = new HeaderTable(files, groupId)) {
       return GroupState.empty(meta)
@@ -104,7 +102,8 @@ final class Restorer {
     faults.put(groupId, GroupFault.of(failure));
     long index = failure.index();
     if (state.holds(index)) {
-      // The group needs all of its uncommitted entries to start.
+      // Damage in the uncommitted tail is reported up to the log's end, because the group needs all
+      // those entries to start.
       files
           .damage()
           .add(groupId, failure, index > state.meta().commitIndex() ? state.lastIndex() : index);
@@ -120,7 +119,7 @@ final class Restorer {
     }
     try (HeaderTable headers = new HeaderTable(files, groupId)) {
       long prevIndex = meta.prev().index();
-      // Below the start there may be rows of either family that nobody needs.
+      // The last index is at least the start, because trimmed rows may still lie below it.
       long lastIndex = Math.max(prevIndex, headers.lastIndex());
       if (reader.hasRowAfter(groupId, lastIndex)) {
         long lastLogIndex = Math.max(prevIndex, reader.lastIndex(groupId));
@@ -181,8 +180,8 @@ final class Restorer {
   }
 
   /**
-   * Rows of groups that meta does not know: their term and vote are lost (bug class 41). Looks only
-   * between the known ones, as a seek reads the entry that it comes to.
+   * Finds the rows of groups that meta does not know: their term and vote are lost (bug class 41).
+   * It seeks only between the known groups, because a seek reads the entry at which it stops.
    */
   private void findOrphans(ColumnFamilyHandle family, String name, Iterable<Long> known) {
     byte[] from = Keys.entry(0, 0);
@@ -206,7 +205,7 @@ final class Restorer {
       rows.status();
     } catch (RocksDBException e) {
       StoreException error = StoreErrors.of(e, "the groups in " + name + " cannot be listed");
-      // A damaged block is left to those who read the group that it belongs to.
+      // A damaged block does not fail the start. The readers of its group will meet it.
       files.damage().suspect(e);
       if (error.reason() != Reason.CORRUPT && StoreErrors.damagedTable(e) == 0) {
         throw error;

@@ -39,7 +39,7 @@ import org.rocksdb.Status;
 
 /** The opened RocksDB with its families and everything that must be closed with it. */
 final class RocksFiles implements AutoCloseable {
-  /** Families, by the numbers that the journal knows them by: their places in the list. */
+  /** The numbers by which the journal names the families: their positions in the list. */
   static final int SHARES = 0;
 
   static final int META = 1;
@@ -195,7 +195,7 @@ final class RocksFiles implements AutoCloseable {
     }
   }
 
-  /** Small rows take more bytes in memory than in the journal. */
+  /** The memtable size that holds the whole journal. Small rows take more bytes in memory. */
   private static long heldBytes(DataDirectory directory, StoreOptions sizes) throws IOException {
     Path folder = Recovery.journalOf(directory);
     long bytes = sizes.memtableTotalBytes();
@@ -427,7 +427,8 @@ final class RocksFiles implements AutoCloseable {
     try (FlushOptions soon = new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
       db.flush(soon, families);
     } catch (RocksDBException e) {
-      // In both cases RocksDB has flushes waiting.
+      // A full disk and TryAgain are ignored, because in both cases RocksDB already has flushes
+      // waiting.
       if (!FullDisk.isCause(e) && !StoreErrors.has(e, Status.Code.TryAgain)) {
         throw e;
       }
@@ -460,7 +461,7 @@ final class RocksFiles implements AutoCloseable {
     return placedBytes.get();
   }
 
-  /** Reading the same damage again asks for no further flush. */
+  /** Asks for a flush because a payload is damaged, unless this place or a later one has asked. */
   synchronized void onDamaged(JournalPlace place) {
     if (newestDamage.isBefore(place)) {
       newestDamage = place;
@@ -492,7 +493,7 @@ final class RocksFiles implements AutoCloseable {
   }
 
   /**
-   * Compactions that would write more than this are not begun.
+   * Keeps RocksDB from starting compactions that do not fit on the disk.
    *
    * @param freeBytes that table files may take more than now; RocksDB stops if they do
    * @param keptBytes of these, those that a compaction has to leave

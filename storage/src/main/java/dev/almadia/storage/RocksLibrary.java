@@ -16,7 +16,7 @@ import org.rocksdb.util.Environment;
  * deletes it only at a normal exit, so each kill would leave 17 MB behind.
  */
 final class RocksLibrary {
-  /** Names a directory for the file. What is there is overwritten, so it stays at one. */
+  /** Names a directory for the library's file. Each start overwrites the file, so none pile up. */
   private static final String PLACE_VARIABLE = "ROCKSDB_SHAREDLIB_DIR";
 
   private static boolean isLoaded;

@@ -42,7 +42,7 @@ import org.rocksdb.RocksDBException;
 public final class RocksLogStore implements LogStore {
   private static final long DIGEST_STEP_BYTES = 4 << 20;
 
-  /** RocksDB writes its manifest and its options anew when it opens. */
+  /** The space that a reopening needs, because RocksDB then rewrites its manifest and options. */
   private static final long REOPEN_BYTES = 16 << 20;
 
   private final DataDirectory directory;
@@ -138,7 +138,7 @@ public final class RocksLogStore implements LogStore {
       } else {
         store.takeGroups(former);
       }
-      // The newest journal file must hold a round that the mark covers, so that its loss is
+      // An empty round is written and marked, so that the loss of the newest journal file is
       // noticed.
       store.write(new WriteRound(0, List.of(), true));
       store.writer.advanceMark();
@@ -155,7 +155,9 @@ public final class RocksLogStore implements LogStore {
     }
   }
 
-  /** Background tasks must end before RocksDB closes. */
+  /**
+   * Closes a store that has failed to open. Its background tasks must end before RocksDB closes.
+   */
   private static void abandon(@Nullable RocksLogStore store, Recovery.Opened opened) {
     if (store != null) {
       store.writer.close();
@@ -172,7 +174,8 @@ public final class RocksLogStore implements LogStore {
   }
 
   private void takeGroups(RocksLogStore former) {
-    // A failed attempt to open the store may have added an empty round.
+    // The journal may be longer than before, because a failed attempt to open the store may have
+    // added an empty round.
     if (openedRound < former.journal.lastRound()) {
       throw new StoreException(
           Reason.CORRUPT,
@@ -229,7 +232,7 @@ public final class RocksLogStore implements LogStore {
   public List<RestoredGroup> restore() {
     return whileOpen(
         () -> {
-          // The restorer scans RocksDB, which lacks deferred rows.
+          // Deferred rows go to RocksDB first, because the restorer scans only that.
           boolean unused = writer.rowWriter().tryDrain();
           Restorer restorer = new Restorer(files, groups.states(), groups.faults());
           List<RestoredGroup> restored = restorer.restore();
@@ -438,7 +441,7 @@ public final class RocksLogStore implements LogStore {
     return counters;
   }
 
-  /** Its table files, also for tests that harm them. */
+  /** Its RocksDB. Tests also use it to damage table files. */
   RocksFiles files() {
     return files;
   }
@@ -456,17 +459,17 @@ public final class RocksLogStore implements LogStore {
     return groups.states();
   }
 
-  /** For tests that hold it. */
+  /** For tests that make rows wait. */
   RowWriter rowWriter() {
     return writer.rowWriter();
   }
 
-  /** For tests that hold it. */
+  /** For tests that block the background tasks. */
   TableFileTasks fileWork() {
     return writer.fileWork();
   }
 
-  /** For tests that harm it. */
+  /** For tests that damage the journal. */
   Journal journal() {
     return journal;
   }
@@ -496,7 +499,7 @@ public final class RocksLogStore implements LogStore {
     closeFiles();
   }
 
-  /** Closes, but lets the store that {@link #reopen} gives wait for space. */
+  /** Closes the store, but not its {@link SpaceWaiter}, which {@link #reopen} passes on. */
   void closeFiles() {
     lifecycle.writeLock().lock();
     try {

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * RocksDB's list of table files, read without RocksDB. That would take some damage for a torn end,
- * and delete the files that the rest of the list names.
+ * Reads RocksDB's manifest, its list of table files, without RocksDB. RocksDB itself would take
+ * some damage for a torn end, and delete the files that the rest of the list names.
  *
  * <p>The list counts up to its first bad record. {@link StoreCheck} decides whether that is enough.
  */
@@ -122,7 +122,8 @@ final class RocksManifest {
   }
 
   private @Nullable String problem() throws IOException {
-    // The first manifest of a store adds the families one by one.
+    // A list with too few families is incomplete too, because a store's first manifest adds them
+    // one by one.
     if (!hasFileCounter || (tables.isEmpty() && families < familiesByOptions(store))) {
       return describeEnd() + ", and its list of files is incomplete";
     }
@@ -163,7 +164,10 @@ final class RocksManifest {
     return store.resolve(String.format(Locale.ROOT, "%06d.sst", table));
   }
 
-  /** Lets RocksDB read what was read here. The caller has proven that the rest is not needed. */
+  /**
+   * Rewrites or truncates the file, so that RocksDB reads the same changes as this class did. The
+   * caller has proven that the rest is not needed.
+   */
   void mend() throws IOException {
     if (records.isCorrected() || isUnreadable()) {
       LOG.warn(
@@ -171,7 +175,8 @@ final class RocksManifest {
           isUnreadable() ? describeEnd() : file + " has a flipped bit");
       writeWithout(List.of());
     } else if (hasBadEnd()) {
-      // A power cut leaves this, so it must work on a full disk.
+      // The file is only truncated, which works on a full disk. Any power cut can leave such an
+      // end.
       LOG.warn("{}; it is cut there, and nothing is lost", describeEnd());
       SafeFiles.cut(file, records.badAt(), CrashPoints.NONE);
     }

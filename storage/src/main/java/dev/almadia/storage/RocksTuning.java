@@ -35,8 +35,8 @@ final class RocksTuning {
   private static final int INFO_LOG_FILES = 4;
 
   /**
-   * A start replays the manifest, which by default grows to 1 GiB. RocksDB raises this limit with
-   * the number of files.
+   * Limits the manifest, which each start replays; the default is 1 GiB. RocksDB raises this limit
+   * with the number of files.
    */
   private static final long MANIFEST_BYTES = 8 << 20;
 
@@ -51,26 +51,27 @@ final class RocksTuning {
   private static final long FILE_STEP_BYTES = 512 << 10;
 
   /**
-   * Memtables grow in steps of it, and a step counts as used. Steps of a mebibyte for each of many
-   * logs had all of them written to files half full.
+   * A log's memtable grows in steps of this size, and a whole step counts as used. With steps of a
+   * mebibyte, the memtables of many logs are flushed when they are half empty.
    */
   private static final long LOG_STEP_BYTES = 128 << 10;
 
   /**
-   * A memtable is flushed with so many range deletes. Overlapping ones take time and memory by the
-   * square of their number.
+   * A memtable is flushed when it has this many range deletes, because the time and memory for
+   * overlapping ones grow with the square of their number.
    */
   static final int RANGE_DELETES_MAX = 1_000;
 
   private RocksTuning() {}
 
   /**
-   * A memtable then remembers where each group's last row went, and starts its next search there.
-   * Java has no setter for that.
+   * Options with which a memtable remembers where each group's last row went, and starts its next
+   * search there. They are made from properties, because Java has no setter for that.
    */
   private static ColumnFamilyOptions withInsertHints() {
     Properties hints = new Properties();
-    // The keys of meta have one byte before the group. In the others, the byte after it is 0.
+    // The prefix is one byte longer than a group id, because the keys of meta have one byte before
+    // it. In the other families, the byte after it is 0.
     hints.setProperty(
         "memtable_insert_with_hint_prefix_extractor", "capped:" + (Keys.GROUP_BYTES + 1));
     return Objects.requireNonNull(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(hints));
@@ -86,7 +87,7 @@ final class RocksTuning {
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setFormatVersion(5)
-            // A seek passes over files without what it looks for, and reads nothing of them.
+            // With first keys in the index, a seek reads no block of a file that lacks its key.
             .setIndexType(IndexType.kBinarySearchWithFirstKey)
             .setIndexShortening(IndexShorteningMode.kNoShortening);
     ColumnFamilyOptions options = withInsertHints();
@@ -135,7 +136,7 @@ final class RocksTuning {
     DBOptions options = new DBOptions();
     options.setParanoidChecks(true);
     options.setAtomicFlush(true);
-    // The journal has what is in memory.
+    // A shutdown needs no flush, because the journal has what is in memory.
     options.setAvoidFlushDuringShutdown(true);
     options.setDbWriteBufferSize(sizes.memtableTotalBytes());
     options.setMaxOpenFiles(sizes.openFilesMax());
@@ -153,8 +154,9 @@ final class RocksTuning {
   }
 
   /**
-   * Lets RocksDB open beside a damaged table file. It checks up to 16 files, depending on its limit
-   * of open files. Its lowest limit leaves the first two files, in the order of the families.
+   * Lets RocksDB open despite a damaged table file. RocksDB checks up to 16 files when it opens,
+   * depending on its limit of open files. With the lowest limit it checks only the first two, in
+   * the order of the families.
    */
   static void openFewTables(DBOptions database) {
     database.setMaxOpenFiles(20);

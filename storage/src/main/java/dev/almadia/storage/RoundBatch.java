@@ -77,8 +77,8 @@ final class RoundBatch {
   }
 
   /**
-   * Puts the copies that still fit. Version 0.1 cannot replay a move, which keeps a copy out of the
-   * payload files.
+   * Adds the repaired entries that still fit the log. It writes them as moves, which keeps them out
+   * of the payload files, unless the format is that of version 0.1, which cannot replay a move.
    */
   private void add(Repair repair, WriteRound round, boolean canMove) {
     long groupId = repair.groupId();
@@ -89,7 +89,8 @@ final class RoundBatch {
     }
     GroupState after = changed.getOrDefault(groupId, before);
     long endIndex = before.meta().selfId() == repair.replicaId() ? before.lastIndex() + 1 : 0;
-    // The stored headers do not show yet what this round replaces.
+    // The round's own writes are checked too, because the stored headers do not show yet what they
+    // replace.
     for (GroupWrite write : round.groups()) {
       if (write.groupId() == groupId && (write.create() != null || write.reset() != null)) {
         return;
@@ -108,7 +109,7 @@ final class RoundBatch {
         } else {
           record.append(files.logOf(groupId), groupId, entry);
         }
-        // A reader must not pair the former header with a stand-in.
+        // A repair counts as a removal, so that no reader pairs the former header with a stand-in.
         removesRows = true;
       }
     }
@@ -164,7 +165,7 @@ final class RoundBatch {
     changed.put(groupId, state);
   }
 
-  /** A life that was here never comes back (bug class 19). */
+  /** Creates a replica. After a tombstone it must be of a later life (bug class 19). */
   private GroupState create(long groupId, @Nullable GroupState former, NewReplica replica) {
     if (former != null) {
       revives = true;
@@ -216,7 +217,7 @@ final class RoundBatch {
     record.delete(RocksFiles.STATE, Keys.state(groupId));
   }
 
-  /** One range delete, however many rows. */
+  /** Deletes rows with one range delete, however many they are. */
   private void deleteRows(int family, long groupId, long fromIndex, long endIndex) {
     record.deleteRange(family, Keys.entry(groupId, fromIndex), Keys.entry(groupId, endIndex));
     removesRows = true;
@@ -261,7 +262,7 @@ final class RoundBatch {
     checkPlace(groupId, start);
     if (start.index() / DELETE_STEP_ENTRIES > state.meta().prev().index() / DELETE_STEP_ENTRIES
         && isWorthDelete(groupId, start.index() + 1)) {
-      // From the first index ever, so that nothing of earlier trims is needed any more.
+      // The delete starts at index 0, so that it makes the deletes of earlier trims unnecessary.
       deleteRows(RocksFiles.HEADERS, groupId, 0, start.index() + 1);
     }
     freed.put(groupId, start.index() + 1);
@@ -285,7 +286,7 @@ final class RoundBatch {
     try {
       last = HeaderTable.one(files, groupId, start.index()).header();
     } catch (StoreException e) {
-      // It goes anyway, and the group has agreed on it.
+      // An unreadable header is not checked: the trim removes its entry anyway, and is committed.
       return;
     }
 
@@ -308,7 +309,7 @@ final class RoundBatch {
     return state.withMeta(state.meta().withHardState(write.hardState()));
   }
 
-  /** The bound is taken once, before the first delete (bug class 36). */
+  /** Deletes a log's end. It reads the last index once, before the first delete (bug class 36). */
   private GroupState truncate(GroupWrite write, GroupState state) {
     long fromIndex = write.truncateFrom();
     long lastIndex = state.lastIndex();
@@ -360,7 +361,7 @@ final class RoundBatch {
     return header.kind() == EntryKind.CONFIG ? addConfig(groupId, grown, entry) : grown;
   }
 
-  /** Without a gap, and neither term, offset nor timestamp falls. */
+  /** Whether an entry follows without a gap, and neither term, offset nor timestamp falls. */
   private static boolean follows(EntryHeader header, GroupState state) {
     EntryId last = state.last();
     return header.index() == last.index() + 1
@@ -386,8 +387,8 @@ final class RoundBatch {
   }
 
   /**
-   * A log that does not begin at the beginning has a checkpoint that is not before its start: else
-   * what was derived from the entries before would be lost.
+   * Writes the checkpoint, and checks that a trimmed log has one at or after its start. Otherwise
+   * the state that was derived from the trimmed entries would be lost.
    */
   private GroupState putCheckpoint(GroupWrite write, GroupState before) {
     GroupState state = before;
@@ -427,7 +428,7 @@ final class RoundBatch {
     return changed;
   }
 
-  /** By group that lost rows at its start, the first index that may still be there. */
+  /** For each group that has lost rows at its start, the first index that may still be there. */
   Map<Long, Long> freed() {
     return freed;
   }

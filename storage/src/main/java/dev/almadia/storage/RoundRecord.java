@@ -55,8 +55,8 @@ final class RoundRecord {
   private static final int FIRST_BYTES = 64 << 10;
 
   /**
-   * A buffer that grew beyond this is not kept for the next round. Twice the largest usual round,
-   * because buffers double: one that is made anew for each round costs more than the round.
+   * A buffer that grew beyond this is not kept for the next round. It is twice the largest usual
+   * round, because buffers double, and allocating one for each round costs more than the round.
    */
   private static final int KEPT_BYTES_MAX = 32 << 20;
 
@@ -65,7 +65,7 @@ final class RoundRecord {
   private ByteBuffer buffer = allocate(FIRST_BYTES);
   private boolean onlyPuts;
 
-  /** Begins on a page, as direct writes need. */
+  /** Allocates a buffer that begins on a page, as direct writes need. */
   private static ByteBuffer allocate(int bytes) {
     return ByteBuffer.allocateDirect(Math.addExact(bytes, 2 * Journal.PAGE_BYTES))
         .alignedSlice(Journal.PAGE_BYTES)

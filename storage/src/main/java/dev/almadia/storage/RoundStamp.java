@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
  * @param syncedRound when this round was written, all rounds up to this one were on stable storage
  */
 record RoundStamp(long incarnation, long round, long syncedRound) {
-  /** Tells it from anything else. */
+  /** The first eight bytes of every round. */
   static final long MAGIC = 0x414C_4D41_524F_554EL;
 
   /** Size of the value. */

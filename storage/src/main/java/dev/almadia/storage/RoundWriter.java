@@ -129,8 +129,8 @@ final class RoundWriter implements AutoCloseable {
     syncedRound = journal.syncedRound();
     if (sync) {
       counters.onSync(syncNanos);
-      // This mark cannot wait: without it, recovery would not notice the loss of a whole journal
-      // file that holds an acknowledged round.
+      // The mark advances before the acknowledgement. Without it, recovery would not notice the
+      // loss of a whole journal file that holds an acknowledged round.
       space.retry(housekeeping::markNewJournalFile);
     }
     onWritten.run();
@@ -144,7 +144,7 @@ final class RoundWriter implements AutoCloseable {
     }
   }
 
-  /** Without free space, the round goes into a file that has its space already. */
+  /** Appends a round. On a full disk it continues in a file whose space is already allocated. */
   private void append(ByteBuffer record, boolean sync) throws IOException {
     try {
       journal.append(record.duplicate(), sync);
@@ -220,7 +220,8 @@ final class RoundWriter implements AutoCloseable {
   }
 
   boolean wantsSync() {
-    // An idle log writer calls nothing else. The round that it is asked for meets the failure.
+    // Waiting rows are drained here, because an idle log writer calls nothing else. After a failure
+    // it is asked for a round, which then throws that failure.
     return (rowWriter.isDue() && !rowWriter.tryDrain()) || housekeeping.wantsSync();
   }
 

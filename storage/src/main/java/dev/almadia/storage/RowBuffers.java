@@ -11,9 +11,7 @@ import org.rocksdb.RocksIterator;
  * but allocating one per read would cost more than that. Any thread.
  */
 final class RowBuffers {
-  /**
-   * The read pool of a small machine has this many threads. Further readers make their own buffers.
-   */
+  /** The pool's size: the threads of a small machine's read pool. Further readers allocate. */
   private static final int KEPT = 8;
 
   private static final int FIRST_BYTES = 64 << 10;
@@ -31,7 +29,7 @@ final class RowBuffers {
 
   void giveBack(ByteBuffer buffer) {
     if (buffer.capacity() <= KEPT_BYTES_MAX) {
-      // If enough are kept, this one goes.
+      // A full pool drops the buffer.
       boolean unused = free.offer(buffer);
     }
   }

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class RowWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RowWriter.class);
 
-  /** No round is added to a larger backlog. Its batches take as much again outside the heap. */
+  /** Rounds wait while the backlog is larger. Its batches take as much again outside the heap. */
   static final long BACKLOG_BYTES_MAX = 32 << 20;
 
   private static final long STALL_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -35,12 +35,12 @@ final class RowWriter implements AutoCloseable {
   private final Deque<WriteBatch> waiting = new ArrayDeque<>();
   private final DeferredRounds deferred = new DeferredRounds();
 
-  /** A write that stalls inside RocksDB would stay there until a full disk has space again. */
+  /** Fails instead of stalling, because a stalled write would hang until a full disk has space. */
   private final WriteOptions prompt = new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
 
   private final WriteOptions patient = new WriteOptions().setDisableWAL(true);
 
-  /** Whether RocksDB only slows writes down, which it cannot do with prompt ones. */
+  /** Whether RocksDB only delays writes. They then use {@link #patient}, since prompt ones fail. */
   private boolean isSlowed;
 
   /** Why RocksDB has last refused to take rows now. */
@@ -65,7 +65,8 @@ final class RowWriter implements AutoCloseable {
       throws RocksDBException {
     if (drain() && offer(rows)) {
       if (removesRows) {
-        // A reader that still sees the removed rows must not find those that follow them.
+        // A new backlog begins, so that a reader that still sees the removed rows does not find
+        // later ones.
         files.setBacklog(new Backlog());
       }
       return;

@@ -101,7 +101,7 @@ final class SafeFiles {
     }
   }
 
-  /** Its failure has a type of its own, so that nobody takes it for a write to be repeated. */
+  /** Syncs a file. A failure has its own type, so that nobody takes it for a repeatable write. */
   static void sync(FileChannel channel, boolean withMetadata) throws SyncFailedException {
     try {
       channel.force(withMetadata);
@@ -131,7 +131,7 @@ final class SafeFiles {
     }
   }
 
-  /** Writes must cover whole blocks, in the file and in memory. */
+  /** Opens a file for direct writes, which must cover whole blocks, in the file and in memory. */
   static FileChannel openForDirectWrites(Path file) throws IOException {
     return FileChannel.open(file, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT);
   }

@@ -79,8 +79,8 @@ public final class SalvagedLog {
   }
 
   /**
-   * The last index up to which a start finds all that it reads. It needs no committed header
-   * between two of the same term, except that of the checkpoint.
+   * The last index up to which the replica could start. A start needs no committed header between
+   * two of the same term, except that of the checkpoint.
    */
   long startableIndex() {
     long end = meta.prev().index();
@@ -121,7 +121,7 @@ public final class SalvagedLog {
     }
   }
 
-  /** A row of a damaged table file is not lost before the broker has mended that file. */
+  /** Throws unless a row is lost for good. The broker may still mend a damaged table file. */
   private static void checkIsLost(StoreException failure) {
     if (!StoreErrors.isDamage(failure) || StoreErrors.damagedTable(failure) != 0) {
       throw failure;

@@ -34,7 +34,7 @@ public final class SegmentDirectory implements SegmentFiles {
   private static final Pattern NAME = Pattern.compile("[0-9a-f-]{1,64}");
   private static final Pattern GROUP = Pattern.compile("[0-9]{1,18}");
 
-  /** Small syncs keep the disk's queue short for the journal. */
+  /** A new file is synced in steps of this size, so the journal's syncs wait behind little. */
   private static final int UNSYNCED_BYTES_MAX = 1 << 20;
 
   private final DataDirectory directory;
@@ -88,7 +88,7 @@ public final class SegmentDirectory implements SegmentFiles {
         }
       }
     }
-    // The last process may have ended between a rename and its sync.
+    // The folder is synced, because the last process may have ended between a rename and its sync.
     SafeFiles.syncDirectory(folder);
     return sizes;
   }
@@ -106,7 +106,7 @@ public final class SegmentDirectory implements SegmentFiles {
     }
   }
 
-  /** A folder stays only if its name was synced. */
+  /** Creates a folder and syncs its parent, so that the folder survives a crash. */
   private static void createFolder(Path folder, Path parent) throws IOException {
     if (!Files.isDirectory(folder)) {
       try (FileChannel names = FileChannel.open(parent)) {
@@ -116,7 +116,7 @@ public final class SegmentDirectory implements SegmentFiles {
     }
   }
 
-  /** Nobody knows what is on the disk after a failed sync, so that ends the process. */
+  /** Syncs a file. A failure ends the process, because nobody knows then what is on the disk. */
   private static void sync(FileChannel channel) throws IOException {
     try {
       channel.force(false);
@@ -212,7 +212,7 @@ public final class SegmentDirectory implements SegmentFiles {
     return top.resolve(Long.toString(groupId));
   }
 
-  /** Names come from other brokers, and must not lead out of the folder. */
+  /** The path of a file. It checks the name, which comes from other brokers and could escape. */
   private Path pathOf(long groupId, String name, String suffix) {
     if (!NAME.matcher(name).matches()) {
       throw new StoreException(Reason.NOT_FOUND, "that is not the name of a segment");

@@ -23,7 +23,7 @@ final class SetAside {
 
   private SetAside() {}
 
-  /** Whether this is no part of what the directory holds now. */
+  /** Whether a name stays in place when the directory's content is set aside. */
   static boolean stays(String name) {
     return name.startsWith(FOLDER_PREFIX) || name.equals("lost+found");
   }
@@ -34,7 +34,7 @@ final class SetAside {
     try (Stream<Path> found = Files.list(directory)) {
       for (Path one : found.toList()) {
         String name = one.getFileName().toString();
-        // These hold single files, and tell of no failed start.
+        // These folders are not counted: they hold single files, and are no sign of a failed start.
         boolean isStanding = List.of(TABLES, REPLICAS, SEGMENTS).contains(name);
         folders += name.startsWith(FOLDER_PREFIX) && !isStanding ? 1 : 0;
         if (!stays(name)) {
@@ -62,7 +62,8 @@ final class SetAside {
       return;
     }
     String named = FileContent.of(plan).text();
-    // The file's existence is the decision. Damage in it costs only the folder's name.
+    // A damaged plan is carried out too, because its existence is the decision. Only the folder's
+    // name is lost.
     Path folder =
         directory.resolve(
             named.matches(FOLDER_PREFIX + "[\\w.-]+")

@@ -24,7 +24,7 @@ final class SmallFileJoiner {
   /** This many neighbouring files are joined at once. */
   private static final int JOINED = 32;
 
-  /** Full files of the journal from one search to the next: some ten flushes. */
+  /** A search for small files runs once in this many journal files, which is about ten flushes. */
   private static final int JOURNAL_FILES = 64;
 
   /**
@@ -33,10 +33,10 @@ final class SmallFileJoiner {
    */
   private static final int SMALL_PART = 4;
 
-  /** Joins write long logs once more, which does not pay for a family with fewer files. */
+  /** Long logs are joined only in a family with this many files, since a join rewrites them. */
   private static final int MANY_FILES = 128;
 
-  /** Joins write up to so many bytes for each new one. They then also catch up with older files. */
+  /** Joins may write this many bytes per journal byte, so they also catch up with older files. */
   private static final int JOIN_PACE = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(SmallFileJoiner.class);
@@ -70,7 +70,7 @@ final class SmallFileJoiner {
     this.smallBytes = sizes.logFileBytes() / SMALL_PART;
   }
 
-  /** Every file has come of some rounds; so they are counted, and not the time. */
+  /** Starts the joins that are due. It counts journal files, not time, since writes make files. */
   void onJournalFile(boolean isScarce) {
     journalFiles++;
     isSearchDue |= journalFiles % JOURNAL_FILES == 0;
@@ -86,7 +86,7 @@ final class SmallFileJoiner {
     }
   }
 
-  /** Looks at one family. A task stays short, because removals of files wait behind it. */
+  /** Joins the long logs of one family only, because removals of files wait behind this task. */
   private void joinLongLogs(int journalFileCount) {
     creditBytes =
         Math.min(
@@ -114,8 +114,8 @@ final class SmallFileJoiner {
   }
 
   /**
-   * A join takes RocksDB's only slot for compactions, and too many files in level 0 would stall
-   * writes.
+   * Whether joins must wait. A join takes RocksDB's only slot for compactions, and too many files
+   * in level 0 would stall writes.
    */
   private boolean isCompactionBehind(List<ColumnFamilyHandle> logs) throws RocksDBException {
     for (ColumnFamilyHandle log : logs) {
@@ -145,19 +145,19 @@ final class SmallFileJoiner {
   private void join() {
     for (ColumnFamilyHandle log : files.compactedLogs()) {
       try {
-        // Cheap, unlike the list of a log's files.
+        // The count is checked first, because it is much cheaper than the list of a log's files.
         if (Integer.parseInt(files.db().getProperty(log, LEVEL_1_FILES)) >= JOINED) {
           join(log);
         }
       } catch (RocksDBException e) {
-        // A file was moved or removed meanwhile, or space is short: next time. After anything worse
-        // RocksDB refuses the next write.
+        // The next search tries again: a file was moved or removed meanwhile, or space is short.
+        // After a worse failure, RocksDB refuses the next write.
         LOG.debug("small files are not joined: {}", e.getMessage());
       }
     }
   }
 
-  /** Files come to level 1 first, and leave it when they are large enough. */
+  /** Joins runs of small files in level 1, where they stay until they are large enough. */
   private void join(ColumnFamilyHandle log) throws RocksDBException {
     ColumnFamilyMetaData family = files.db().getColumnFamilyMetaData(log);
     List<String> neighbours = new ArrayList<>();

@@ -11,9 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that reserves disk space. That of the data directory is deleted when the disk is full,
- * because opening a store needs some space. That of the journal's folder becomes a journal file, so
- * that no other program can take its space: it has to record the deletion of a topic.
+ * A file that reserves disk space. The spare file of the data directory is deleted when the disk is
+ * full, because opening a store needs some space. The one in the journal's folder becomes a journal
+ * file instead, so that no other program can take its space: the journal must still record the
+ * deletion of a topic.
  */
 final class SpareFile {
   private static final Logger LOG = LoggerFactory.getLogger(SpareFile.class);
@@ -43,7 +44,7 @@ final class SpareFile {
     return directory.resolve(NAME);
   }
 
-  /** Gives the room back if there is less left than it takes. */
+  /** Deletes the file if the disk has less free space than the file takes. */
   static void maybeGiveUp(Path directory) throws IOException {
     Path file = directory.resolve(NAME);
     if (Files.exists(file) && directory.toFile().getUsableSpace() < Files.size(file)) {
@@ -53,7 +54,7 @@ final class SpareFile {
   }
 
   /**
-   * Takes a step towards a size, so that nobody waits for long.
+   * Grows the file by one step towards a size, so that nobody waits for long.
    *
    * @param freeBytes on the disk; nothing is taken before there are many times as many
    */

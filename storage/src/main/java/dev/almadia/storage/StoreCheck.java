@@ -11,10 +11,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds out whether manifest, table files and journal agree, and changes no file.
  *
- * <p>Each beginning of a manifest describes an earlier state of the store. It is as good as the
- * whole if its table files still exist, and the journal still has every later round. A power cut
- * always leaves that, because nothing is deleted before the manifest is synced. So it does not
- * matter whether a bad end is torn or damaged.
+ * <p>Each prefix of a manifest describes an earlier state of the store. It is as good as the whole
+ * if its table files still exist, and the journal still has every later round. A power cut always
+ * leaves that, because nothing is deleted before the manifest is synced. So it does not matter
+ * whether a bad end is torn or damaged.
  */
 final class StoreCheck {
   private static final Logger LOG = LoggerFactory.getLogger(StoreCheck.class);
@@ -61,7 +61,7 @@ final class StoreCheck {
     Path identity = store.resolve("IDENTITY");
     if (Files.exists(identity) && !FileContent.of(identity).isWhole()) {
       LOG.warn("the device cannot read {}, so it is written anew: check the disk", identity);
-      // RocksDB has the same id in its manifest.
+      // The file can be deleted, because RocksDB has the same id in its manifest.
       Files.delete(identity);
     }
     return journal;

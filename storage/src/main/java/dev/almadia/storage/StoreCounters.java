@@ -82,12 +82,12 @@ public final class StoreCounters {
     return writeNanos.sum();
   }
 
-  /** Time in syncs of the journal; it is in that of the writes too. */
+  /** The time spent in syncs of the journal. {@link #writeNanos} includes it. */
   public long syncNanos() {
     return syncNanos.sum();
   }
 
-  /** Synced marks written, each one sync more. */
+  /** How often the synced mark was written. Each time costs one more sync. */
   public long marks() {
     return marks.sum();
   }

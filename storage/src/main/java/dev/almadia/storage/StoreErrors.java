@@ -9,17 +9,17 @@ import java.util.regex.Pattern;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Maps RocksDB's errors to store exceptions, and tells damage from other failures (A17). */
+/** Maps RocksDB's errors to store exceptions, and tells damage from other failures. */
 final class StoreErrors {
   /**
-   * Instead of a table file's number. RocksDB parses a file's last blocks before it checks them,
-   * and names no file if that fails. {@link TableBounds#damaged} finds it.
+   * Stands for a table file whose number is unknown. RocksDB parses a file's last blocks before it
+   * checks them, and names no file if that fails. {@link TableBounds#damaged} finds it.
    */
   static final long UNNAMED = -1;
 
   private static final Pattern TABLE = Pattern.compile("(\\d+)\\.sst");
 
-  /** RocksDB names the call that failed. */
+  /** Matches RocksDB's message for a failed read. */
   private static final Pattern FAILED_READ =
       Pattern.compile("While pread|for random read.*(No such file|Input/output)");
 
@@ -78,7 +78,7 @@ final class StoreErrors {
     return of(cause, "group " + groupId + ", index " + index).at(index);
   }
 
-  /** A rule of the contract that the caller broke; nothing was written. */
+  /** Throws if the caller has broken a rule of the contract. Nothing was written then. */
   static void check(boolean holds, long groupId, String rule) {
     if (!holds) {
       throw new IllegalStateException("group " + groupId + ": " + rule);

@@ -40,10 +40,12 @@ public record StoreOptions(
   private static final long MIB = 1 << 20;
   private static final int LOGS_MAX = 123;
 
-  /** Startup reads a whole file into direct memory, which the JVM limits to the heap size. */
+  /** The largest journal file. A start reads each into direct memory, which the JVM limits. */
   private static final long JOURNAL_FILE_BYTES_MAX = 128 * MIB;
 
-  /** Kafka's default batch of 16 KiB has this much when it is full with three records or more. */
+  /**
+   * The size of a large payload. Kafka's full default batch of three or more records reaches it.
+   */
   private static final int LARGE_PAYLOAD_BYTES = 12 << 10;
 
   /** Rejects values that would stop a broker later. */
@@ -68,7 +70,7 @@ public record StoreOptions(
         DEFAULT_MARK_ROUNDS);
   }
 
-  /** A mark costs a sync: one per cent of the syncs of the smallest rounds. */
+  /** A mark costs a sync, so one in 100 rounds adds one per cent to the syncs. */
   private static final int DEFAULT_MARK_ROUNDS = 100;
 
   /** For tests and many stores in one process: about 10 MiB, several files soon. */
@@ -92,7 +94,7 @@ public record StoreOptions(
 
   /** Size of the file that each log family gets with a flush, if all were written alike. */
   long logFileBytes() {
-    // Memtables are written from half of their limit on.
+    // The total is halved, because RocksDB flushes memtables from half of their limit on.
     return memtableTotalBytes / 2 / logs;
   }
 

@@ -21,7 +21,7 @@ import java.util.function.Function;
  * never wait for rounds that only append.
  */
 final class StoreReader {
-  /** What an unreadable entry costs of a probe's bytes. */
+  /** An unreadable entry counts as this many bytes of a probe. */
   private static final int FAILURE_BYTES = 16 << 10;
 
   private final RocksFiles files;
@@ -221,7 +221,7 @@ final class StoreReader {
     }
   }
 
-  /** A damaged group can be read as far as its bounds are known. */
+  /** A group's bounds. Those of a damaged group are returned too, so that it can still be read. */
   private GroupState stateOf(long groupId) {
     GroupFault fault = groups.faults().get(groupId);
     GroupState state = groups.states().get(groupId);

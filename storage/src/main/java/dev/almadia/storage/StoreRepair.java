@@ -40,8 +40,8 @@ import org.rocksdb.RocksIterator;
  */
 public final class StoreRepair implements AutoCloseable {
   /**
-   * The repaired store goes on so many rounds later. Peers remember rounds that it has lost, and
-   * would take it for a disk that was put back.
+   * The repaired store skips this many rounds. Peers remember rounds that it has lost, and would
+   * otherwise take it for a disk that was restored from a snapshot.
    */
   public static final long SKIPPED_ROUNDS = 1L << 32;
 
@@ -181,7 +181,7 @@ public final class StoreRepair implements AutoCloseable {
         Reason.NEWER_VERSION, "a newer version wrote " + found + ": repair it with that version");
   }
 
-  /** Files may be gone, but their numbers must not be used again. */
+  /** The highest file number in the shares. A file may be gone, but its number is never reused. */
   private long lastFileOfShares() throws RocksDBException {
     long last = 0;
     try (RocksIterator rows = files.db().newIterator(files.family(RocksFiles.SHARES))) {
@@ -312,8 +312,8 @@ public final class StoreRepair implements AutoCloseable {
   }
 
   /**
-   * Raises a commit index that the state group has lost with its meta row. Missing rounds may have
-   * replaced the entry, so they forbid it.
+   * Raises a commit index that the state group has lost with its meta row. It does nothing if
+   * rounds are missing, because they may have replaced the entry.
    */
   public void commitState(long index) {
     if (hasOldRows && journal.damage() == null && index > 0) {
@@ -374,8 +374,8 @@ public final class StoreRepair implements AutoCloseable {
   }
 
   /**
-   * Leaves out a group that meets a damaged table file, because the broker may mend that without a
-   * loss.
+   * Runs a step for each of these groups. It leaves out a group that meets a damaged table file,
+   * because the broker may mend that without a loss.
    */
   private void revive(Set<Long> groupIds, Revival revival) {
     change(
@@ -397,7 +397,10 @@ public final class StoreRepair implements AutoCloseable {
         });
   }
 
-  /** A checkpoint in a damaged table file is lost only once the broker has failed to mend that. */
+  /**
+   * A group's checkpoint; null if it is lost. One in a damaged table file counts as lost only after
+   * the broker has failed to mend that file.
+   */
   private @Nullable Checkpoint checkpointOf(long groupId, GroupMeta meta) {
     try {
       return new Restorer(files, Map.of(), Map.of()).checkpointOf(groupId, meta);
@@ -515,7 +518,10 @@ public final class StoreRepair implements AutoCloseable {
     }
   }
 
-  /** A recovery must know the holes before it chooses a log. They belong to no table file. */
+  /**
+   * Adds the journal's holes to the note, because an unsafe recovery must know them before it
+   * chooses a log. They belong to no table file, so their table number is 0.
+   */
   private void noteHoles() {
     DamagedTables.keepHoles(
         directory,

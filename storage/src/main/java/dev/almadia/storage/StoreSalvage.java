@@ -40,14 +40,15 @@ final class StoreSalvage {
     }
     JournalScan journal = tryManifest();
     if (journal == null) {
-      // The rebuild needs the manifest as it was found.
+      // The store is copied again, because the rebuild needs the manifest as it was found.
       copies.copyStore();
       List<String> unusable = ManifestRebuild.run(copies.storeCopy(), options);
       damage.add(
           "the manifest is rebuilt from the table files"
               + (unusable.isEmpty() ? "" : ", without the unfinished or damaged " + unusable));
 
-      // A crash may have left a flush with the files of only some families.
+      // The whole journal is replayed, because a crash may have left a flush with the files of only
+      // some families.
       journal = scanAll(salvageMeta(RocksManifest.read(copies.storeCopy())));
       hasOldRows |= !unusable.isEmpty();
     }
@@ -68,7 +69,8 @@ final class StoreSalvage {
     }
     MetaTables meta = salvageMeta(manifest);
     JournalScan journal = hasOldRows ? scanAll(meta) : scan(meta.flushedRound());
-    // Table files that the manifest has lost may hold the rounds that the journal has released.
+    // The manifest is rebuilt if it may have lost table files, because those may hold the rounds
+    // that the journal lacks.
     boolean endsEarly = journal.lastRound() == meta.flushedRound() && manifest.mayLackChanges();
     if (journal.damage() != null && (manifest.hasBadEnd() || endsEarly)) {
       damage.add(manifest.describeEnd());
@@ -100,8 +102,8 @@ final class StoreSalvage {
   }
 
   /**
-   * Begins as early as the journal allows. A round sets rows without reading any, so it may be
-   * applied again if all later rounds follow it.
+   * Scans the journal from its earliest usable round. A round sets rows without reading any, so it
+   * may be applied again if all later rounds follow it.
    */
   private JournalScan scanAll(MetaTables meta) throws IOException {
     long flushedRound = meta.flushedRound();

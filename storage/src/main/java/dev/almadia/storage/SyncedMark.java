@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores the number of a synced round outside the journal. If the journal ends before that round,
- * its end was lost; the journal alone cannot show this (A16).
+ * its end was lost; the journal alone cannot show this.
  *
  * <pre>
  * slot 0 at 0, slot 1 at 4096, written in turn, so that a torn one leaves the other:
@@ -93,7 +93,8 @@ final class SyncedMark implements AutoCloseable {
     FileContent content = FileContent.of(file);
     long round = roundOf(file, content, incarnation);
     if (!content.isWhole()) {
-      // To write a slot, the kernel would have to read the rest of its page.
+      // The file is replaced, because the kernel would have to read the bad page to write a slot
+      // into it.
       LOG.warn("the device cannot read half of {}, so it is written anew: check the disk", file);
       replace(file, incarnation, round, points);
     }

@@ -84,7 +84,7 @@ final class TableBounds {
           (from, to) -> keys.addAll(List.of(userKey(from), to)));
     }
     long sequence = Varints.get(valueOf(properties, "key.largest.seqno"));
-    // Among equal keys a higher sequence number comes first.
+    // The smallest key gets the highest sequence number, because among equal keys that sorts first.
     return new RocksManifest.Table(
         (int) Varints.get(valueOf(properties, "column.family.id")),
         0,

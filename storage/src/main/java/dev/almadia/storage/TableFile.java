@@ -27,7 +27,7 @@ final class TableFile {
   private static final byte PUT = 1;
   private static final long METADATA_GROUP = 0;
 
-  /** The search for a flipped bit takes seconds in so many bytes of a file. */
+  /** The most bytes of a file in which flipped bits are searched, because that takes seconds. */
   private static final int CORRECTED_BYTES_MAX = 32 << 10;
 
   /** Sees the rows in ascending order. A deleted one has no value. */
@@ -126,15 +126,15 @@ final class TableFile {
       walk(visitor);
     }
     if (!Arrays.equals(lastKey, largestKey)) {
-      // A file without an index may have been longer.
+      // Without an index, the last gap's size is unknown, because the file may have been cut short.
       endGap(largestKey, index.isEmpty() ? Long.MAX_VALUE : file.size());
     }
     return gaps;
   }
 
   /**
-   * Votes, checkpoints and the metadata's entries are worth the search, because their loss costs
-   * more than a batch.
+   * Whether a block is worth the search for a flipped bit: it has votes, checkpoints or the
+   * metadata's entries, whose loss costs more than a batch.
    */
   private boolean isVital(Block block) {
     return family == RocksFiles.META
@@ -177,7 +177,8 @@ final class TableFile {
   }
 
   /**
-   * The rows end at four zeros, which are the position of the first one. Returns 0 if they do not.
+   * The size of the block at a position; 0 if it has no end. Its rows end at four zero bytes, which
+   * are the position of its first row.
    */
   private int blockBytesAt(long position, int bytesMax) throws IOException {
     long bytes = 0;
@@ -217,7 +218,8 @@ final class TableFile {
     for (int at = 0; at <= bytes.length; ) {
       Row row = provenRowAt(bytes, at, previousKey);
       if (row == null) {
-        // The lost row may have changed the part of the key that the next ones share.
+        // The block's last key is tried as the prefix too, because the lost row may have changed
+        // the part of the key that the next rows share.
         row = provenRowAt(bytes, at, block.lastKey());
       }
       if (row == null) {
@@ -233,7 +235,7 @@ final class TableFile {
 
   private <E extends Exception> void visit(Row row, long position, Visitor<E> visitor) throws E {
     byte[] key = row.key();
-    // The first version of a key is its newest.
+    // Only the first version of a key is visited, because that is its newest.
     if (Arrays.compareUnsigned(key, lastKey) > 0) {
       endGap(key, position);
       lastKey = key;
@@ -284,7 +286,7 @@ final class TableFile {
         var unused = CheckpointCodec.decode(Keys.groupOfEntry(key), row);
       } else if (family == RocksFiles.HEADERS && key.length == Keys.ENTRY_KEY_BYTES) {
         var unused = HeaderCodec.getRow(row, Keys.groupOfEntry(key), Keys.indexOfEntry(key));
-        // The checksum does not cover a place.
+        // A header with a place is not proven, because the checksum does not cover the place.
         return HeaderCodec.placeInHeader(row) == null;
       } else {
         return false;
@@ -319,8 +321,8 @@ final class TableFile {
   }
 
   /**
-   * Unlike {@link Varints#get} it never throws, because a search tries millions of wrong positions.
-   * Six bytes give no negative sum.
+   * Reads a varint of at most six bytes, so sums cannot overflow. Unlike {@link Varints#get} it
+   * never throws, because a search tries millions of wrong positions.
    */
   private static long varint(ByteBuffer from) {
     long value = 0;

@@ -144,7 +144,7 @@ final class TableMender {
       try {
         return lost.replace(gaps);
       } finally {
-        // The readable rows also help beside a file that stays.
+        // The readable rows are flushed even if the file must stay, because reads then find them.
         rows.flush();
       }
     }

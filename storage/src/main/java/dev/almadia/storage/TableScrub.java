@@ -32,13 +32,13 @@ import org.slf4j.LoggerFactory;
 final class TableScrub implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TableScrub.class);
 
-  /** What the opening of a file costs of a step. */
+  /** Opening a file counts as this many bytes of a step. */
   private static final int OPEN_BYTES = 16 << 10;
 
-  /** A pass can meet a file again before it is mended. */
+  /** The files whose damage was counted, because a pass can meet one again before it is mended. */
   private final Set<Long> counted = new HashSet<>();
 
-  /** Takes the start of a value. Only its size is needed. */
+  /** Receives the first byte of each value, because only the value's size is needed. */
   private final ByteBuffer value = ByteBuffer.allocateDirect(1);
 
   /** The files of this pass that are left, by number; null until they are listed. */
@@ -47,7 +47,9 @@ final class TableScrub implements AutoCloseable {
   /** Stays open between steps, because opening reads the file's whole index. */
   private @Nullable Cursor cursor;
 
-  /** A reader of its own shares no cache with RocksDB's, and can read from the device. */
+  /**
+   * Reads one file with a reader of its own, which bypasses RocksDB's cache to reach the device.
+   */
   private static final class Cursor implements AutoCloseable {
     final Options options = new Options();
     final ReadOptions reading = new ReadOptions().setVerifyChecksums(true).setFillCache(false);
@@ -110,7 +112,7 @@ final class TableScrub implements AutoCloseable {
     }
     long number = file.getKey();
     String nextFile = position(lastNumber, number + 1, new byte[0]);
-    // A deleted file keeps its space while it is open.
+    // The cursor of a deleted file is closed, because an open file keeps its space.
     boolean isDeleted = cursor != null && Files.notExists(file.getValue());
     if (isDeleted || DamagedTable.isIn(store.files().damagedTables(), number)) {
       close();
@@ -167,7 +169,8 @@ final class TableScrub implements AutoCloseable {
   /** Returns 1 for new damage, and 0 if RocksDB has deleted the file meanwhile. */
   private int note(
       RocksLogStore store, Cursor open, Path file, RocksDBException failure, boolean isLastTry) {
-    // Many files of a pass are deleted before their turn, and a search for each would be slow.
+    // The file system is asked first: many files of a pass are deleted before their turn, and
+    // listing RocksDB's files for each would be slow.
     if (Files.notExists(file) || !store.files().tables().containsKey(open.number)) {
       return 0;
     }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 final class TableWatch {
   private static final Logger LOG = LoggerFactory.getLogger(TableWatch.class);
 
-  /** One look reads about so much of all holes. */
+  /** One look reads about this many bytes, shared among all holes. */
   private static final long LOOK_BYTES = 16 << 20;
 
   /**
@@ -37,7 +37,7 @@ final class TableWatch {
   private final Map<Long, Retry> retries = new HashMap<>();
   private long looks;
 
-  /** A search reads all files, so one that found nothing new is not repeated soon. */
+  /** The next look that may search for an unnamed damaged file. A search reads all files. */
   private long nextSearchLook;
 
   private long outageLooks;
@@ -124,8 +124,8 @@ final class TableWatch {
   }
 
   /**
-   * The store would not open again while the whole device refuses reads. It may not either while
-   * several files without entries do, so a running store gives that time to pass.
+   * Whether mending must wait, because the store might not open again. It waits while the whole
+   * device refuses reads, and for a limited time while several files without entries do.
    */
   private boolean waitsForDevice(RocksFiles files) {
     if (!DeviceBytes.isReadable(Recovery.storeOf(directory).resolve("CURRENT"), 0)) {

@@ -31,7 +31,9 @@ final class TrimmedFileRemover {
   /** By group, the first index that may still be there. */
   private final Map<Long, Long> pending = new LinkedHashMap<>();
 
-  /** The same for removals that found no space in the manifest. They go with the next sync. */
+  /**
+   * The removals that failed because RocksDB's manifest had no space. The next sync retries them.
+   */
   private final Queue<Map<Long, Long>> postponed = new ConcurrentLinkedQueue<>();
 
   TrimmedFileRemover(RocksFiles files, TableFileTasks work, DeletionPace pace, long stepBytes) {
@@ -47,15 +49,15 @@ final class TrimmedFileRemover {
   }
 
   /**
-   * A group that was destroyed is about to begin anew, with rows that look like its old ones: these
-   * have to be gone by then.
+   * Waits for all removals. Call it before a destroyed group is created again, because a late
+   * removal would take its new rows for old ones.
    */
   void finish() {
     pace.hurry(System.nanoTime());
     work.finish();
   }
 
-  /** Rows below these indexes go with a round that was written. */
+  /** Records, by group, the index below which a written round has freed the rows. */
   void add(Map<Long, Long> endIndexes) {
     endIndexes.forEach((groupId, endIndex) -> pending.merge(groupId, endIndex, Math::max));
   }
@@ -76,7 +78,8 @@ final class TrimmedFileRemover {
         (groupId, endIndex) -> {
           GroupState state = states.get(groupId);
           if (state == null) {
-            // After a crash, no later trim would free its files.
+            // A destroyed group's files are deleted without pauses, because after a crash no later
+            // trim would free them.
             pace.hurry(dueNanos);
           } else if (state.firstIndex() >= endIndex) {
             trimmed.put(groupId, endIndex);

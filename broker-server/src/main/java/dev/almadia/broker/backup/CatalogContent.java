@@ -99,7 +99,10 @@ final class CatalogContent {
     return catalog.build();
   }
 
-  /** A topic also loses its first Raft group when that partition is restored in place. */
+  /**
+   * Whether a topic is deleted. Its first Raft group alone does not show that, because a restore in
+   * place deletes that group too.
+   */
   private static boolean isDeleted(MetadataImage image, CatalogTopic saved) {
     TopicImage present = image.topic(saved.getTopic().getTopic());
     return image.isDeleted(saved.getGroupIds(0))
@@ -107,7 +110,8 @@ final class CatalogContent {
   }
 
   /**
-   * No topic has a colon in its name. The Raft group's id tells two restores of a partition apart.
+   * Describes a replaced Raft group as a deleted topic named TOPIC:PARTITION, which no real topic
+   * can be. The Raft group's id tells two restores of a partition apart.
    */
   private static CatalogTopic.Builder replaced(TopicImage topic, PartitionSource source) {
     CatalogTopic.Builder saved =
@@ -117,8 +121,8 @@ final class CatalogContent {
         .getTopicBuilder()
         .setTopic(topic.name() + ":" + source.getPartition())
         .setTopicId(source.getGroupId())
-        // Its manifest may name objects of earlier restores. References looks only at restored
-        // topics.
+        // It is marked as restored, so that References keeps the objects of earlier restores that
+        // its manifest may name.
         .getConfigBuilder()
         .getRestoredFromBuilder()
         .setClusterId(source.getClusterId())

@@ -112,7 +112,10 @@ final class CatalogShelf {
                     .thenCompose(ok -> bucket.call(Lane.UPKEEP, store -> sort(store, listing))));
   }
 
-  /** A leader that was replaced would take its successor's objects for foreign ones. */
+  /**
+   * Fails unless this broker still leads. A deposed leader would take its successor's objects for
+   * foreign ones.
+   */
   private CompletableFuture<Ok> confirmLeadership() {
     return broker
         .metadataBarrier(broker.deadlineAfter(BARRIER_MS))
@@ -135,7 +138,8 @@ final class CatalogShelf {
     for (Document catalog : Lists.reverse(listing.catalogs())) {
       boolean isForeign = catalog.isForeignTo(image.catalogs());
       if (!isForeign && !catalog.parsed().hasEpoch() && !trusted.contains(catalog.key())) {
-        // Only this leader writes in this term. The catalogs before an own one are not read.
+        // An untrusted catalog of this term or a later one is foreign, since only this leader
+        // writes now. The catalogs before an own one are not read.
         isForeign =
             catalog.parsed().term() >= term
                 || (readsContent && namesOtherTopics(store, catalog, image));
@@ -181,7 +185,7 @@ final class CatalogShelf {
 
   /**
    * Deletes the old catalogs, and the folders of the deleted topics that the newest one no longer
-   * names. Another history may need any of them.
+   * names. It deletes nothing while the store shows another history, which may need any of them.
    *
    * @param newest is intact in the store
    */
@@ -220,7 +224,8 @@ final class CatalogShelf {
                         }))
             .thenApply(
                 ok -> {
-                  // Only now is it known that the deletions have reached the right store.
+                  // They are forgotten only now, when the marker has shown that the right store
+                  // deleted them.
                   old.forEach(catalog -> trusted.remove(catalog.key()));
                   return ok;
                 });
@@ -245,7 +250,7 @@ final class CatalogShelf {
     found.foreignRegistries().forEach(one -> Documents.delete(store, one));
     for (Document catalog : found.foreign()) {
       Documents.delete(store, catalog);
-      // The note may be newer than the listing.
+      // The note is always deleted, because it may have been written after the listing.
       store.delete(catalog.key() + ObjectKeys.NOTE);
     }
     return DiscardObjectsResponse.newBuilder()

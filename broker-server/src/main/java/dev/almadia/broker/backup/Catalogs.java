@@ -101,7 +101,9 @@ public final class Catalogs {
                 });
   }
 
-  /** The bucket has logged a failure of its own, and the loop reports a defect. */
+  /**
+   * Reports how a turn has ended. It logs only failures that the bucket and the loop do not log.
+   */
   private void ended(@Nullable Throwable thrown) {
     Throwable cause = thrown == null ? null : Statuses.unwrap(thrown);
     if (cause != null
@@ -139,7 +141,7 @@ public final class Catalogs {
 
     @Override
     public CompletableFuture<?> turn(Term term) {
-      // The report also shows what the turn throws at once.
+      // The turn starts inside a future, so that the report also shows what it throws at once.
       return Loop.DONE
           .thenCompose(begun -> term.turn())
           .whenComplete((ok, thrown) -> ended(thrown));
@@ -199,7 +201,9 @@ public final class Catalogs {
       return saved == null || isInspectionDue ? inspect() : save();
     }
 
-    /** A cluster without a tiered topic may have no store, and that is no problem. */
+    /**
+     * Inspects the store only if it has the marker: a cluster without tiering may have no store.
+     */
     private CompletableFuture<Ok> startIfMarked(MetadataImage image) {
       return bucket
           .callUnchecked(Lane.UPKEEP, store -> StoreMarker.isIn(store, keys))
@@ -220,7 +224,9 @@ public final class Catalogs {
           .anyMatch(topic -> TopicTiering.wasEverOn(topic.config()));
     }
 
-    /** A restore finds no record of a partition that the catalog lacks. */
+    /**
+     * Measures for how long the catalog has lacked a tiered partition, which a restore would miss.
+     */
     private void measure(MetadataImage image) {
       Catalog catalog = saved;
       if (catalog == null || (image.revision() == revision && !isDue)) {
@@ -284,14 +290,16 @@ public final class Catalogs {
       boolean isLost =
           !newest.isLast()
               || (before != null && before.getTimeMs() != newest.catalog().getTimeMs());
-      // Another history learns of this one only by a catalog that it does not know.
+      // A new catalog is due after a loss, in a new term, and when another history first shows:
+      // that one learns of this history only by a catalog that it does not know.
       isDue |=
           isLost
               || (before == null && Features.isUsed(Feature.LINEAGE, broker.image()))
               || (foreignCount == 0 && found.foreignCount() > 0);
       foreignCount = found.foreignCount();
       if (before == null && (!newest.isLast() || newest.catalog().getTimeMs() == 0)) {
-        // A lost catalog may have named deleted topics, so those wait once more.
+        // The sweep is postponed, because a lost catalog may have named deleted topics that should
+        // still be kept.
         sweepDue = broker.deadlineAfter(config.keepDeletedMs());
       }
       saved = before == null ? newest.catalog() : before;
@@ -328,7 +336,8 @@ public final class Catalogs {
           && before.toBuilder().setTimeMs(now.getTimeMs()).clearLineage().build().equals(now)) {
         return CompletableFuture.completedFuture(before);
       }
-      // A write that fails may leave one copy, or may be on its way.
+      // The catalog stays due until the write succeeds: a failed one may leave one copy, or arrive
+      // later.
       isDue = true;
       long position = ++written;
       return recorded(now, position)
@@ -354,7 +363,7 @@ public final class Catalogs {
               .thenApply(object -> catalog.toBuilder().setRegistry(object).build());
     }
 
-    /** The metadata has a catalog before the store does, so no own one ever looks foreign. */
+    /** Records a catalog in the metadata before it is written, so that it never looks foreign. */
     private CompletableFuture<Catalog> recorded(Catalog catalog, long position) {
       if (!Features.isUsed(Feature.LINEAGE, broker.image())) {
         return CompletableFuture.completedFuture(catalog);

@@ -193,7 +193,7 @@ public final class ClusterRestore {
       return cluster.histories(plans.stream().map(plan -> plan.report().getHistoriesList()));
     }
 
-    /** Nothing is changed if a topic with records would meet another of its name. */
+    /** Plans one topic. The restore fails unchanged if another topic has a tiered topic's name. */
     private CompletableFuture<?> plan(CatalogTopic saved) {
       TopicImage present = context.image().topic(saved.getTopic().getTopic());
       creators.put(saved.getTopic().getTopic(), saved.getCreatedBy());
@@ -225,7 +225,9 @@ public final class ClusterRestore {
           && (source.getHistory() == 0 || source.getHistory() == cluster.history());
     }
 
-    /** If the store still gives the catalogs, it refuses only this topic, and the others go on. */
+    /**
+     * Leaves out a topic that the store refuses, provided that the store still serves the catalogs.
+     */
     private CompletableFuture<Boolean> leaveOut(CatalogTopic saved, Throwable thrown) {
       if (!(Statuses.unwrap(thrown) instanceof BrokerException e)
           || e.error().reason() != ErrorReason.ERROR_REASON_OBJECT_STORE_UNUSABLE) {
@@ -255,7 +257,9 @@ public final class ClusterRestore {
           .thenCompose(ok -> QueueBackups.restore(context, catalog, ends));
     }
 
-    /** A repeated call must not bring back what was revoked since the first one. */
+    /**
+     * Restores the access rules, but not in a repeated call, which would undo later revocations.
+     */
     private CompletableFuture<Ok> restoreAccess() {
       MetadataImage image = context.image();
       ChangeAccess rules = catalog.getAccess().toBuilder().clearMode().build();
@@ -265,7 +269,7 @@ public final class ClusterRestore {
                   topic ->
                       Pins.clusterOf(topic.config().getRestoredFrom().getClusterId())
                           .equals(request.getClusterId()));
-      // A broker of 0.3.0 would take a deny for an allow.
+      // Newer ACLs need their feature, because a broker of 0.3.0 would take a deny for an allow.
       if (!rules.getPutAclsList().stream().allMatch(Acls::isOld)) {
         Features.check(Feature.FULL_ACLS, image).require();
       }
@@ -303,7 +307,9 @@ public final class ClusterRestore {
                               plan.report())));
     }
 
-    /** A quota that was lowered since the creation must not stop the restore. */
+    /**
+     * Charges a topic to its creator's quota, unless that is exceeded. The restore goes on anyway.
+     */
     private MetadataCommand withCreator(MetadataCommand create, RestoredTopic topic) {
       String creator = creators.getOrDefault(topic.getTopic(), "");
       if (TopicQuotas.check(context.image(), creator, 1, topic.getPartitions()).isRefused()) {
@@ -324,7 +330,7 @@ public final class ClusterRestore {
       return context.proposeMetadata(command).thenApply(result -> result.outcome().value());
     }
 
-    /** A partition answers once it is restored. */
+    /** Waits until a topic's partitions are restored, and records their end offsets. */
     private CompletableFuture<?> awaitEnds(CatalogTopic saved) {
       TopicImage topic = TopicQueries.topic(context.image(), saved.getTopic().getTopic()).value();
       Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
@@ -350,7 +356,7 @@ public final class ClusterRestore {
               });
     }
 
-    /** An offset that a group has committed here stays. */
+    /** Restores a group's offsets, except those that the group has already committed here. */
     private CompletableFuture<?> restoreOffsets(CatalogGroup saved) {
       MetadataImage image = context.image();
       Set<Long> topicIds =
@@ -412,8 +418,8 @@ public final class ClusterRestore {
   }
 
   /**
-   * Kafka's clients commit longer notes than a reset takes. Below feature level 3, those are left
-   * out.
+   * The command that sets the offsets. Kafka's clients commit longer metadata (notes) than a reset
+   * takes, so a copy is used then. Below feature level 3, such notes are left out.
    */
   private static GroupCommand.Builder commandOf(
       ResetGroupOffsets.Builder reset, MetadataImage image) {

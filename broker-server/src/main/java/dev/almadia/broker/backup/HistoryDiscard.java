@@ -28,8 +28,8 @@ import java.util.function.Consumer;
 
 /**
  * Serves DiscardOtherHistories on the metadata leader: the folder of each tiered partition first,
- * and then the catalogs. So a discard that breaks off leaves the finding. Any thread; nothing
- * blocks.
+ * and then the catalogs. So health still reports the other history after a discard that breaks off.
+ * Any thread; nothing blocks.
  */
 final class HistoryDiscard {
 

@@ -44,7 +44,9 @@ final class QueueBackups {
     return of(image, before, Map.of());
   }
 
-  /** The same with the present offsets. While a leader is down, its last ones stay. */
+  /**
+   * The queue groups with their present offsets. A partition without a leader keeps its last one.
+   */
   static CompletableFuture<List<StoredQueueGroup>> read(
       BrokerContext broker, QueueServices queues, Catalog before) {
     MetadataImage image = broker.image();
@@ -132,7 +134,8 @@ final class QueueBackups {
     if (!Features.isUsed(Feature.OWNERS, image)) {
       group.clearOwner().clearDeadLetterWriter();
     } else if (saved.getDeadLetterWriter().getListedAdmin()) {
-      // No rule restricted that writer, and this cluster's admins setting may not name it.
+      // The writer is cleared: as a listed admin it had no rules, and this cluster's admins setting
+      // may not name it.
       group.clearDeadLetterWriter();
     }
     for (StoredQueue queue : saved.getQueuesList()) {

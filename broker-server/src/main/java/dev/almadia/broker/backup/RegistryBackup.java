@@ -36,7 +36,7 @@ final class RegistryBackup {
   private final SchemaLog log;
   private final ObjectKeys keys;
 
-  /** An object may be large, so busy clients cause at most two a minute. */
+  /** When the next write may start: twice per manifest interval, since an object may be large. */
   private Deadline writeDue;
 
   private Deadline checkDue;
@@ -71,7 +71,8 @@ final class RegistryBackup {
         || needsLoad(saved, known)) {
       return null;
     }
-    // A new leader may lag behind what its predecessor has saved.
+    // Only a newer state is saved, because a new leader may lag behind what its predecessor has
+    // saved.
     boolean isWanted =
         known.lastMark().getRandom().equals(last.getMark())
             ? last.getName().equals(damaged)
@@ -139,7 +140,9 @@ final class RegistryBackup {
             });
   }
 
-  /** A log that has kept all saved rows is left alone, or deleted versions would return. */
+  /**
+   * Loads the saved rows if the log has lost any. Otherwise a load would revive deleted versions.
+   */
   private CompletableFuture<Ok> load(String key, SchemaLogPosition then, SchemaLogPosition now) {
     var source =
         new RegistryLoad.Source(
@@ -208,7 +211,10 @@ final class RegistryBackup {
             });
   }
 
-  /** The objects whose successor is {@code object-keep-ms} old, so that a running restore ends. */
+  /**
+   * The objects that may be deleted. Their successor is {@code object-keep-ms} old, so a restore
+   * that reads one has had time to end.
+   */
   private List<Document> replaced(List<Document> own, Document named) {
     long keepMs = bucket.config().keepMs();
     long oldMs = broker.agingMillis(keepMs) - keepMs;

@@ -98,7 +98,7 @@ final class RegistryLoad {
                     : addAndGoOn(frame.rows(), frame.nextPosition()));
   }
 
-  /** The later steps must not keep the rows in memory. */
+  /** Adds rows and goes on. As a method of its own, it keeps later steps from holding the rows. */
   private CompletableFuture<RegistryLoad> addAndGoOn(List<Record> rows, long nextPosition) {
     return add(rows).thenAccept(this::note).thenCompose(noted -> from(nextPosition));
   }
@@ -109,7 +109,7 @@ final class RegistryLoad {
         : log.change(own -> decide(own, rows), null);
   }
 
-  /** A recovery brings back only what the registry has held, so no limit applies to it. */
+  /** Computes the change that adds rows. Only a restore has a size limit, a recovery has none. */
   private CompletableFuture<Change<Findings>> decide(Registry own, List<Record> rows) {
     long bytesMax = purpose == RegistryCopy.Purpose.RESTORE ? log.bytesMax() : Long.MAX_VALUE;
     return broker

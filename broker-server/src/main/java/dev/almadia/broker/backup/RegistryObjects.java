@@ -36,7 +36,7 @@ public final class RegistryObjects {
   /** A frame has at most this many bytes of rows, or one row. */
   private static final int FRAME_BYTES = 1 << 20;
 
-  /** A row has fitted into a batch. */
+  /** The largest valid frame. A single row is no larger, because it has fitted into a batch. */
   private static final int FRAME_BYTES_MAX = 10 << 20;
 
   private static final int HEAD_BYTES = 2 * Integer.BYTES;
@@ -162,7 +162,7 @@ public final class RegistryObjects {
     }
   }
 
-  /** With the position, neither zeros nor a misplaced frame pass for the end. */
+  /** A frame's checksum. It covers the position, so zeros or a misplaced frame do not pass. */
   private static int crcOf(long position, byte[] content) {
     CRC32C crc = new CRC32C();
     crc.update(ByteBuffer.allocate(Long.BYTES).putLong(position).array());

@@ -37,7 +37,7 @@ final class TermRules {
   /**
    * Whether leader stickiness applies: a leader was heard so recently that a vote or pre-vote would
    * only disrupt it (Raft thesis, 4.2.3). It applies on the leader itself until it steps down. It
-   * does not apply if the candidate is the known leader, which evidently no longer leads (B4).
+   * does not apply if the candidate is the known leader, which evidently no longer leads.
    */
   boolean isStickyAgainst(int candidate) {
     if (state.role == Role.LEADER) {

@@ -46,7 +46,7 @@ final class VoteRules {
 
   /**
    * Grants the vote unless another candidate got it in this term. A repeated request gets the same
-   * response (B15). A grant is sent only after the write (bug class 1).
+   * response. A grant is sent only after the write (bug class 1).
    */
   void onVoteRequest(VoteRequest request) {
     if (!isVoteFreeFor(request.from()) || !state.log.isUpToDate(request.last())) {

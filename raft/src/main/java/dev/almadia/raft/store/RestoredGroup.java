@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param groupId the group
  * @param log its state; null if damaged
  * @param damage what is wrong with it, naming index and file as far as known; null if sound. A
- *     damaged group is not started and not served; the others are (A18)
+ *     damaged group is not started and not served; the other groups are
  * @param selfId replica id that it was created with; 0 if that cannot be read
  * @param newer describes data that only a newer version can read; null if none. Such a group is not
  *     started and stays unchanged

@@ -14,7 +14,7 @@ public final class StoreException extends RuntimeException {
     IO,
     /** A read found no free file descriptor. Nothing is damaged, and it may work later. */
     EXHAUSTED,
-    /** Stored bytes are not what was written. Never to be taken for absence (A17). */
+    /** Stored bytes are not what was written. Callers must never take this for missing data. */
     CORRUPT,
     /** The data is intact, but a newer version wrote it. Nothing may be deleted because of it. */
     NEWER_VERSION,

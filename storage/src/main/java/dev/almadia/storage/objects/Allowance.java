@@ -33,14 +33,14 @@ final class Allowance {
     return 1 + (double) factor * Math.min(hiddenBytes, HIDDEN_BYTES_MAX) / BYTES_PER_SILENCE;
   }
 
-  /** Requests that began with the same factor and time out together double it once. */
+  /** Doubles the factor after a timeout; only once for requests that began with the same factor. */
   synchronized void noteTimeout(long hiddenBytes, int usedFactor) {
     if (hiddenBytes >= TELLING_BYTES_MIN) {
       factor = Math.max(factor, Math.min(FACTOR_MAX, 2 * usedFactor));
     }
   }
 
-  /** The halved allowance is still twice what this request has needed. */
+  /** Halves the factor if the allowance is then still twice what this request has needed. */
   synchronized void noteSuccess(long hiddenBytes, double longestSilence) {
     if (hiddenBytes >= TELLING_BYTES_MIN
         && longestSilence < (silences(hiddenBytes, factor) - 1) / 4) {

@@ -61,7 +61,8 @@ final class CredentialsFile implements AwsCredentialsProvider {
     boolean isPipe = Files.readAttributes(file, BasicFileAttributes.class).isOther();
     byte[] bytes;
     if (isPipe && file.toString().equals("/dev/stdin")) {
-      // It cannot be opened by name if it is a socket, or another user's pipe.
+      // Standard input is read directly, because it cannot be opened by name if it is a socket, or
+      // another user's pipe.
       bytes = new DataInputStream(System.in).readNBytes(BYTES_MAX);
     } else {
       try (InputStream in = Files.newInputStream(file)) {

@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
  * wrong place.
  */
 final class ObjectDirectory implements ObjectStore {
-  /** Keys come from manifests too, and must not lead out of the directory. */
+  /** The valid keys. Keys come from manifests too, and must not lead out of the directory. */
   private static final Pattern KEY = Pattern.compile("([\\w-][\\w.-]*+/?)*+");
 
   /** Unfinished files begin with it, and no key does. */
@@ -39,7 +39,7 @@ final class ObjectDirectory implements ObjectStore {
 
   private static final long UNFINISHED_MS_MAX = TimeUnit.DAYS.toMillis(1);
 
-  /** A slow share shows its progress in pieces of this size. */
+  /** Reads go in pieces of this size, so that a slow network share still shows progress. */
   private static final int PIECE_BYTES = 256 << 10;
 
   private final Path top;
@@ -130,7 +130,9 @@ final class ObjectDirectory implements ObjectStore {
     }
   }
 
-  /** A deletion removes empty folders, but not between these two steps. */
+  /**
+   * Creates a folder and a temporary file in it, under the lock: a deletion removes empty folders.
+   */
   private synchronized Path begin(Path folder) throws IOException {
     if (!hasExisted) {
       createTop();
@@ -189,7 +191,7 @@ final class ObjectDirectory implements ObjectStore {
     return items;
   }
 
-  /** Also deletes what a crash has left unfinished. */
+  /** Adds a file to a listing. It deletes an old unfinished file, which a crash has left. */
   private static void add(Path file, List<Item> items) throws IOException {
     BasicFileAttributes found;
     try {

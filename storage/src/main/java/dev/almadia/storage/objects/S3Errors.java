@@ -138,7 +138,7 @@ record S3Errors(String proxy) {
         .orElse("");
   }
 
-  /** Amazon says which kind of policy has denied a request, but not which of its conditions. */
+  /** Explains a denial. Amazon names the kind of policy that denied, but not the condition. */
   private static String denial(String text, String permission) {
     String encryption =
         permission.contains("s3:PutObject")
@@ -221,7 +221,9 @@ record S3Errors(String proxy) {
     return ObjectStoreException.unavailable(advice + route());
   }
 
-  /** Translates the failure of a source of credentials. Its own text may hold a token. */
+  /**
+   * Translates the failure of a source of credentials, without its text, which may hold a token.
+   */
   static ObjectStoreException ofCredentials(RuntimeException failure, String source, String needs) {
     List<Throwable> causes = causesOf(failure);
     Throwable root = causes.get(causes.size() - 1);

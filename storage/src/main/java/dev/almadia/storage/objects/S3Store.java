@@ -53,7 +53,7 @@ final class S3Store implements ObjectStore {
   /** An attempt has no deadline. It ends after so long without a byte. */
   private static final Duration SILENCE = Duration.ofSeconds(15);
 
-  /** The watched client ends a silent request long before. */
+  /** In effect no limit, because {@link WatchedHttpClient} ends a silent request long before. */
   private static final Duration SOCKET_TIME = Duration.ofDays(1);
 
   /** The SDK repeats timeouts, 429 and 5xx with a growing random pause. Callers try again later. */
@@ -311,7 +311,7 @@ final class S3Store implements ObjectStore {
                                 object.size(),
                                 object.lastModified().toEpochMilli())));
           }
-          // Consoles make an empty object for a folder.
+          // The empty object that web consoles make for a folder is left out.
           items.removeIf(item -> item.name().isEmpty());
           items.sort(Comparator.comparing(Item::name));
           return items;

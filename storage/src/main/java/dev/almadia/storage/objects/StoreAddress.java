@@ -53,7 +53,7 @@ public record StoreAddress(
           options.caFile().isEmpty() || !endpoint.startsWith("http:"),
           "object-tls-ca needs an object-endpoint with https");
       if (options.addressing().equals(S3Options.VIRTUAL_HOST)) {
-        // The SDK would fall back to the path without a word.
+        // These cases are refused, because the SDK would silently fall back to path addressing.
         demand(
             !endpoint.matches("https?://([\\d.]+|\\[.*])(:\\d+)?/?"),
             "object-addressing virtual-host needs a host name in object-endpoint, not an IP address");

@@ -174,7 +174,7 @@ final class WatchedHttpClient implements SdkHttpClient {
       return true;
     }
 
-    /** An aborted connection fails in many ways, and none names the cause. */
+    /** Throws a timeout after an abort, because the aborted connection's errors name no cause. */
     private synchronized void checkNotTimedOut() throws SocketTimeoutException {
       if (hasTimedOut) {
         throw new SocketTimeoutException("the store is silent");
@@ -188,7 +188,9 @@ final class WatchedHttpClient implements SdkHttpClient {
       }
     }
 
-    /** The client reads the next piece of a request once it has written the last one. */
+    /**
+     * Notes the progress of a body. Each read of a request shows that its last piece was written.
+     */
     private final class Body extends FilterInputStream {
       private final boolean isOfRequest;
 

@@ -37,7 +37,7 @@ import java.util.function.BiFunction;
 
 /** Serves GetLatest and CompactPartition on the partition's leader. Any thread; nothing blocks. */
 public final class CompactionCalls {
-  /** A large partition takes long to compact. */
+  /** The time limit of a forwarded CompactPartition. A large partition takes long to compact. */
   private static final long COMPACT_MS = TimeUnit.HOURS.toMillis(6);
 
   private final Leaders leaders;
@@ -159,7 +159,8 @@ public final class CompactionCalls {
   }
 
   private Route route(TopicImage topic, int partition, Hop hop) {
-    // The broker that the client called has decided; the leader's metadata may lag.
+    // A forwarded call is told to retry instead of being refused: the broker that the client called
+    // has seen compaction on, and the leader's metadata may lag.
     Decision<Ok> isOn = TopicCompaction.checkOn(broker.image().newest(topic));
     if (isOn.isRefused()) {
       return hop == Hop.FORWARDED

@@ -41,7 +41,7 @@ final class CompactionPass {
   private final BooleanSupplier isWanted;
   private final Deque<Superseded> window = new ArrayDeque<>();
 
-  /** The number of segments that were in a window. */
+  /** How many segments of the plan have been taken into a window so far. */
   private int merged;
 
   private boolean hasLeftSome;
@@ -93,7 +93,7 @@ final class CompactionPass {
     return merged < plan.segments().size() ? mergeWindow() : mark();
   }
 
-  /** Retention may drop segments during the pass. */
+  /** Whether the list still has a segment. Retention may drop segments during the pass. */
   private boolean isListed(Segment segment) {
     return partition.segments().list().contains(segment);
   }

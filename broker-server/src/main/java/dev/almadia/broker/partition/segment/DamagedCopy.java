@@ -100,7 +100,10 @@ final class DamagedCopy {
         Math.min(PIECE_BYTES, request.getSalvageBytes()));
   }
 
-  /** After an error of the device it reads single sectors. At an early end it halves its reads. */
+  /**
+   * Reads a range, with zeros for what is unreadable. After an error of the device it reads single
+   * sectors. If the file ends early, it halves its reads to find the end.
+   */
   static byte[] readAround(SegmentReader.Source file, long position, int length) {
     byte[] bytes = new byte[length];
     boolean readsSectors = false;

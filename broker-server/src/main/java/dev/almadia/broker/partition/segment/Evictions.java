@@ -155,7 +155,8 @@ final class Evictions {
     return isSeen(partition, segment)
         .thenAccept(
             isSeen -> {
-              // An unsafe recovery can take the list back.
+              // The list is checked again, because an unsafe recovery may have undone the upload
+              // mark.
               if (isSeen && partition.segments().list().current(segment).getUploaded()) {
                 delete(partition.raftGroupId(), segment.getName());
               }
@@ -175,8 +176,8 @@ final class Evictions {
   }
 
   /**
-   * A follower that is behind lists objects that are swept by now. So an absent object is a loss
-   * only if the leader lists it. The file stays in both cases.
+   * Whether a segment's object is intact. A lagging follower still lists objects that were swept,
+   * so an absent object counts as lost only if the leader lists it. The file stays in both cases.
    */
   private CompletableFuture<Boolean> isIntact(
       Partition partition, Segment segment, ObjectVerdict ofLeader) {
@@ -198,8 +199,8 @@ final class Evictions {
   }
 
   /**
-   * The read may be some seconds old, or of another store. If the object is absent, a read notes
-   * the loss.
+   * Checks that this broker's store has the object now, because the confirming read may be seconds
+   * old, or of another store. If it is absent, a full check records the loss.
    */
   private CompletableFuture<Boolean> isStillThere(Partition partition, Segment segment) {
     return work.objects
@@ -232,7 +233,10 @@ final class Evictions {
         .thenApply(ok -> last[0]);
   }
 
-  /** Such a file may be the last one, because a new replica does not copy uploaded segments. */
+  /**
+   * Deletes a file of a replica that has left, once the leader confirms that its object is intact
+   * or unused. The file may be the last one, because a new replica does not copy uploaded segments.
+   */
   private CompletableFuture<?> evictLeft(long raftGroupId, String name) {
     return askLeader(raftGroupId, name)
         .thenCompose(
@@ -264,7 +268,7 @@ final class Evictions {
 
   private void delete(long raftGroupId, String name) {
     try {
-      // In this order, a read that loses its file does not take that for damage.
+      // The shelf forgets the file first, so that a read that misses it does not report damage.
       local.shelf(raftGroupId).remove(name);
       local.files().delete(raftGroupId, name);
     } catch (StoreException e) {

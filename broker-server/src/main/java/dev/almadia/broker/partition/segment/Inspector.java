@@ -99,7 +99,9 @@ final class Inspector {
     return sizes;
   }
 
-  /** The list is older than the listing, so the folder must have what it shows as uploaded. */
+  /**
+   * Records the uploaded segments that the listing lacks as lost. The list must be the older one.
+   */
   private void noteMissing(SegmentList list, String folder, Map<String, Long> sizes) {
     for (Segment segment : list.uploadedPart().segments()) {
       if (segment.getSource().isEmpty()) {
@@ -138,7 +140,7 @@ final class Inspector {
   }
 
   private CompletableFuture<Ok> judgeByContent(Document manifest) {
-    // Of one that cannot be read, the name's numbers are left.
+    // A manifest that cannot be read is judged by the numbers in its name.
     DocumentName name = manifest.parsed();
     return work.onThread(
             bucket.call(
@@ -160,7 +162,10 @@ final class Inspector {
             });
   }
 
-  /** A sweep may have deleted and forgotten an own manifest since the listing. */
+  /**
+   * Whether a manifest without an epoch is this history's. Any without a note is, because a sweep
+   * may have deleted it, and removed it from {@link #own}, since the listing.
+   */
   private boolean isOwnWithoutEpoch(Document manifest) {
     return own.contains(manifest.name())
         || (!manifest.isNoted() && !noted.contains(manifest.name()));
@@ -206,7 +211,10 @@ final class Inspector {
             });
   }
 
-  /** A leader that was replaced would take its successor's objects for foreign ones. */
+  /**
+   * Fails unless this broker still leads. A deposed leader would take its successor's objects for
+   * foreign ones.
+   */
   private CompletableFuture<Ok> confirmLeadership() {
     return work.onThread(
         LeaderReads.read(

@@ -131,7 +131,7 @@ final class JobRunner {
             });
   }
 
-  /** The log may have grown, or was trimmed, while the roll waited for other partitions. */
+  /** Chooses a roll's range at its start, since the log may have changed while the roll waited. */
   private SegmentBuilds.Range rangeOf(Job.Roll roll) {
     GroupView view = changes.view();
     long firstOffset = LogTrims.unrolledOffset(view, partition.segments().list());
@@ -140,7 +140,8 @@ final class JobRunner {
     if (endOffset <= firstOffset) {
       throw SegmentChanges.outdated();
     }
-    // A rewrite may follow, and the log's space comes back later than the segment takes its own.
+    // Such a roll takes at most a quarter of the room, because a rewrite may follow, and the log's
+    // space is freed only some time after the segment is written.
     long bytesMax =
         roll.indexesKeys() || work.isTiered(partition.raftGroupId())
             ? work.room(true) / 4

@@ -156,7 +156,7 @@ final class LedPartition {
     setState(isBusy ? state : state.afterPass());
   }
 
-  /** The place in the broker's queue of passes follows the state. */
+  /** Sets the state, and joins or leaves the broker's queue of passes to match it. */
   private void setState(PlannerState next) {
     state = next;
     if (next.pass() == PassStage.IDLE) {
@@ -274,7 +274,7 @@ final class LedPartition {
     backup.advance();
   }
 
-  /** A failure holds up no other partition, and no other kind of job. */
+  /** Refuses the requests and pauses this kind of job, unless the failure is transient. */
   private void onJobFailed(Throwable cause) {
     BrokerError error =
         cause instanceof StoreException e

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Asks the restored partitions of this cluster which of its objects they have yet to copy. Their
- * manifests cannot prove that: after data directories are put back, the newest ones show the
- * progress of another history. Public methods may be called on any thread.
+ * manifests cannot prove that: after data directories are restored from a disk snapshot, the newest
+ * ones show the progress of another history. Public methods may be called on any thread.
  *
  * <p>Any replica may answer, because its list is committed and only loses sources.
  */
@@ -38,7 +38,7 @@ public final class ListedSources {
   private Map<Long, Set<String>> known = Map.of();
   private Deadline knownUntil;
 
-  /** An unsafe recovery can bring sources back, so partitions without any are asked again too. */
+  /** When partitions without sources are asked again: an unsafe recovery can bring sources back. */
   private Deadline copiedUntil;
 
   ListedSources(SegmentWork work) {

@@ -76,7 +76,7 @@ final class Manifests {
   }
 
   private static Optional<SegmentList> repaired(ObjectStore store, Document manifest) {
-    // A repair may add a copy, but the listed ones are enough for the read.
+    // The read below does not see a copy that the repair adds, but the listed copies suffice.
     boolean unused = Documents.repair(store, manifest);
     return Optional.ofNullable(Documents.readManifest(store, manifest));
   }
@@ -94,7 +94,7 @@ final class Manifests {
     return !isNeedless;
   }
 
-  /** Only a manifest shows that, so such a list needs one before its first upload. */
+  /** Whether the list needs a manifest before its first upload, since objects show neither fact. */
   static boolean isTrimmedOrRestored(SegmentList list) {
     return list.state().getStartOffset() > 0 || list.state().hasRestore();
   }
@@ -119,7 +119,10 @@ final class Manifests {
             });
   }
 
-  /** A damaged manifest is replaced under its own name, because a new one may sort before it. */
+  /**
+   * The name for a list's manifest. If the last check saw the same list, its name is reused: a new
+   * name might sort before that of the damaged manifest.
+   */
   private String nameOf(SegmentList list) {
     boolean isChecked =
         !checkedName.isEmpty()

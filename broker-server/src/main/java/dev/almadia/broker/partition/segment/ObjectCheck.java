@@ -30,7 +30,7 @@ final class ObjectCheck {
     if (uploaded.isEmpty()) {
       return CompletableFuture.completedFuture("");
     }
-    // A repair may end before the check does, and the caller must still hear of the loss.
+    // The first problem is kept here, because a repair may clear it before the check ends.
     String[] problem = {""};
     Runnable noteProblem =
         () ->

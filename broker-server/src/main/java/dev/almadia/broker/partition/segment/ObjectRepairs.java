@@ -101,7 +101,8 @@ final class ObjectRepairs {
                     : CompletableFuture.completedFuture(false))
         .handle(
             (ok, thrown) -> {
-              // The bucket reports a store that fails. Its return must not wait for a long pause.
+              // A failure is logged only for debugging, since the bucket reports a failing store.
+              // The pause is then short, so that repairs resume soon after the store is back.
               if (thrown != null) {
                 LOG.debug("a lost object is not repaired", work.causeOf(thrown));
               }
@@ -164,7 +165,7 @@ final class ObjectRepairs {
                 : mend(partition, segment));
   }
 
-  /** A failure must not keep the round from the partition's other objects. */
+  /** Tries to assemble the segment. It never fails, so the round goes on with the other objects. */
   private CompletableFuture<Boolean> mend(Partition partition, Segment segment) {
     return work.start(() -> mends.mend(partition, segment))
         .handle(

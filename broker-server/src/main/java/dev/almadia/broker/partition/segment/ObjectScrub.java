@@ -52,7 +52,7 @@ final class ObjectScrub {
                       ok -> work.pause(TimeUnit.SECONDS.toNanos(readBytes) / BYTES_PER_SECOND)));
     }
 
-    /** Each leader begins elsewhere, so that short terms still reach all objects. */
+    /** Reads one turn's objects. A new leader starts at random, so short terms still cover all. */
     private CompletableFuture<Ok> read() {
       readBytes = 0;
       SegmentList list = partition.segments().list().uploadedPart();
@@ -71,7 +71,7 @@ final class ObjectScrub {
             }
             Segment segment = left.next();
             offset = segment.getEndOffset();
-            // The requests for a small object cost as much as a step.
+            // A small object counts as a whole step, because its requests cost as much.
             readBytes += Math.max(segment.getFileBytes(), work.limits.stepBytes());
             return work.objects.check(partition, segment).thenApply(isIntact -> true);
           });

@@ -47,7 +47,7 @@ final class ObjectSweep {
   private final Inspector inspector;
   private final ListedSources sources;
 
-  /** When the oldest manifest was written that no sweep has gone by. */
+  /** When the oldest manifest was written that no sweep has used as its basis yet. */
   private long unsweptMs = Long.MAX_VALUE;
 
   private boolean isWaiting;
@@ -82,7 +82,7 @@ final class ObjectSweep {
     return bucket.keys().folder(partition.raftGroupId());
   }
 
-  /** A sweep that leaves garbage stays due. */
+  /** Sweeps once, and says whether no garbage is left. Otherwise the sweep stays due. */
   CompletableFuture<Boolean> run() {
     long oldMs = oldMs();
     long dueMs = unsweptMs;
@@ -113,7 +113,10 @@ final class ObjectSweep {
                                 intact ? delete(plan) : CompletableFuture.completedFuture(false)));
   }
 
-  /** A manifest that cannot be read proves nothing. A later one makes it garbage. */
+  /**
+   * Finds the garbage by the newest old manifest. If that cannot be read, nothing is deleted until
+   * a later manifest is old enough.
+   */
   private static Plan plan(
       ObjectStore store, Inspection found, List<Document> old, SegmentList own) {
     List<Document> older = old.subList(0, old.size() - 1);
@@ -143,7 +146,7 @@ final class ObjectSweep {
         .thenApply(ok -> isIntact[0]);
   }
 
-  /** Manifests go first, so that none names a deleted object. */
+  /** Deletes the manifests and then the segments, so that no manifest names a deleted object. */
   private CompletableFuture<Boolean> delete(Plan plan) {
     String folder = folder();
     return afterBarrier(

@@ -8,8 +8,8 @@ import io.grpc.Deadline;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One kind of request to the object store: one at a time, with a pause after each. Thread of the
- * segments only.
+ * Runs one kind of request to the object store: one at a time, with a pause after each. Thread of
+ * the segments only.
  */
 final class PacedRequest {
   private final SegmentWork work;
@@ -42,7 +42,7 @@ final class PacedRequest {
     problem = "";
   }
 
-  /** A failed request is followed by the pause for retries instead. */
+  /** Tracks a request. The next may start pauseMs after a success, or retryMs after a failure. */
   void start(CompletableFuture<?> request, long pauseMs) {
     isBusy = true;
     Async.whenDone(
@@ -55,7 +55,7 @@ final class PacedRequest {
         });
   }
 
-  /** A change of leaders is no problem of the store. */
+  /** The problem to report; empty for errors that are not the store's, such as a leader change. */
   private static String problemOf(Throwable cause) {
     return cause instanceof BrokerException e && !Retryable.isOfObjectStore(e.error())
         ? ""

@@ -55,16 +55,16 @@ final class PartitionBackup {
   private final PacedRequest inspecting;
   private final PacedRequest scrubbing;
 
-  /** Keeps a check of the newest manifest apart from the write of the next. */
+  /** Keeps a check of the newest manifest from running while the next one is written. */
   private final Turns manifestTurns;
 
-  /** An election must not make all partitions read their objects. */
+  /** When periodic checks begin. They wait, so that an election does not cause a burst of reads. */
   private final Deadline checksBegin;
 
   private BackupAge age = new BackupAge();
   private long ageMs;
 
-  /** The losses of the marker before the last inspection; -1 before the first. */
+  /** How often the marker had gone missing at the last inspection; -1 before the first. */
   private int inspectedAfter = -1;
 
   PartitionBackup(SegmentJobs jobs, Partition partition, long term, Runnable onUploaded) {
@@ -194,7 +194,8 @@ final class PartitionBackup {
   CompletableFuture<DiscardObjectsResponse> discard() {
     PartitionOfTopic restoring = partition.restoring();
     if (restoring != null) {
-      // Its source may be gone. The other history then has the last copy.
+      // A restoring partition discards nothing: if its source is gone, the other history has the
+      // last copy.
       return Async.refused(
           TopicErrors.restoring(restoring.topic().name(), restoring.partition().partition())
               .withAdvice(
@@ -229,7 +230,7 @@ final class PartitionBackup {
       return;
     }
     SegmentList list = list();
-    // Until the store has answered, the list is the best that this leader knows.
+    // Before the first inspection, the list's uploads are taken as the end of the backup.
     long offset =
         Math.max(
             view.logStartOffset(),
@@ -239,11 +240,11 @@ final class PartitionBackup {
         offset < list.endOffset()
             ? list.segments().get(list.numberOf(offset))::getFirstAppendMs
             : unrolledMs;
-    // An age of 0 says that the backup is complete.
+    // The age is at least 1, because 0 means that the backup is complete.
     ageMs = offset < view.highWatermark() ? Math.max(1, ageMs(config, offset, appendMs)) : 0;
   }
 
-  /** For how long a batch of the log has waited, by the clock that says more. */
+  /** How long a batch has waited for the backup: the longer of wall-clock and monotonic time. */
   long ageMs(LoggedBatch batch) {
     TopicConfig config = config();
     return Math.max(

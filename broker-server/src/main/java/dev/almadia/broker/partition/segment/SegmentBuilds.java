@@ -143,7 +143,10 @@ final class SegmentBuilds {
               ok -> withLosses(writer.finish().setName(name).setFirstOffset(range.firstOffset())));
     }
 
-    /** A loss at the end of the range belongs to the segment, or no roll would ever pass it. */
+    /**
+     * Adds the lost ranges to the segment. A loss at the end of the range extends the segment, or
+     * no roll would ever get past it.
+     */
     private Segment withLosses(Segment.Builder segment) {
       if (!losses.isEmpty() && !isOver) {
         segment.setEndOffset(
@@ -258,7 +261,7 @@ final class SegmentBuilds {
             bytes += batch.bytes().length();
           }
           if (writer.hasTooManyKeys()) {
-            // Rolls and merges stay far below the limit.
+            // Only a restored segment can cause this: rolls and merges stay far below the limit.
             throw work.bucket.error("a restored segment has more keys than any broker writes");
           }
           if (batches.isEmpty()) {
@@ -287,7 +290,7 @@ final class SegmentBuilds {
     return segments.stream().flatMap(segment -> LostRanges.from(segment, 0).stream()).toList();
   }
 
-  /** A batch that loses no record keeps its bytes. */
+  /** Adds the records of a batch that stay. A batch that loses no record keeps its bytes. */
   private static void addSurvivors(
       SegmentWriter writer, SegmentReader.Batch input, LongPredicate stays, long expiredBefore) {
     ByteSlice bytes = input.bytes();

@@ -224,7 +224,7 @@ final class SegmentChanges {
       return CompletableFuture.completedFuture(false);
     }
 
-    /** An empty change makes the files garbage on all replicas. */
+    /** Fails after it has committed an empty change, which makes the new files garbage. */
     private CompletableFuture<Boolean> abandon(RuntimeException why) {
       return commit(SegmentChange.newBuilder(), false, () -> true)
           .thenCompose(ok -> CompletableFuture.failedFuture(why));

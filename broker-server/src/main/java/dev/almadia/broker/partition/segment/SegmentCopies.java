@@ -206,7 +206,7 @@ public final class SegmentCopies {
                     .build());
   }
 
-  /** A roll needs no records from the network, unless the own log lacks some. */
+  /** Makes a prepared segment. It rolls it from the own log if it can, and copies it otherwise. */
   private CompletableFuture<Boolean> make(Partition partition, PrepareSegmentRequest request) {
     Segment segment = request.getSegment();
     Supplier<CompletableFuture<Segment>> copy =
@@ -324,7 +324,8 @@ public final class SegmentCopies {
   private void sweep(long raftGroupId) {
     SegmentShelf shelf = local.shelf(raftGroupId);
     MetadataImage.PartitionOfTopic known = broker.image().partitionOf(raftGroupId);
-    // The next life of a replica on this broker can use the files of the last one.
+    // The files stay unless the replica has left for good, because its next life on this broker can
+    // use them.
     boolean hasLeft = work.hasLeft(raftGroupId);
     if (hasLeft
         && known != null
@@ -378,13 +379,13 @@ public final class SegmentCopies {
         shelf.nextMissing(
             partition.segments().list(),
             one -> !tried.contains(one.getName()) && !one.getName().equals(prepared));
-    // A replay passes older lists, whose files are gone.
+    // Nothing is copied while the log is replayed, because the files of older lists are gone.
     if (view == null || view.appliedIndex() < view.commitIndex() || segment == null) {
       return CompletableFuture.completedFuture(false);
     }
     tried.add(segment.getName());
     repairing.put(partition.raftGroupId(), segment.getName());
-    // The read that failed may have met a passing error of the device.
+    // An existing file is read again first, because the device's error may have been temporary.
     CompletableFuture<Boolean> isIntact =
         shelf.has(segment.getName())
             ? builds.check(partition, segment)
@@ -425,7 +426,7 @@ public final class SegmentCopies {
         });
   }
 
-  /** The segment is lost if no member has it whole, and it cannot be put together either. */
+  /** Tries to assemble a segment that no member has whole, and marks it as lost if that fails. */
   private CompletableFuture<Boolean> mend(
       Partition partition, Segment segment, boolean haveAllAnswered) {
     SegmentShelf shelf = partition.segments().shelf();
@@ -456,7 +457,7 @@ public final class SegmentCopies {
       return false;
     }
     if (e.reason() == StoreException.Reason.CORRUPT) {
-      // The source does not know of its damage yet.
+      // The source does not know of its damage yet, so it is asked to check its file.
       var request =
           CheckSegmentsRequest.newBuilder()
               .setGroupId(partition.raftGroupId())

@@ -53,7 +53,7 @@ public final class SegmentJobs implements AutoCloseable {
   /** The logged bytes of the last turn's partitions. */
   private Map<Long, Long> loggedBytes = Map.of();
 
-  // The most that a partition of this turn is late.
+  // The highest lateness and backup age among the partitions of this turn.
   private long turnLateMs;
   private long turnUploadLateMs;
   private long turnBackupAgeMs;

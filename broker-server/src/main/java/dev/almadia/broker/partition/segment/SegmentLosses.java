@@ -106,7 +106,7 @@ public final class SegmentLosses {
             });
   }
 
-  /** A read error may pass, and the old files are then the only copies of the batches. */
+  /** Has every replica keep its old file, whose read errors may turn out to be temporary. */
   private CompletableFuture<?> setAsideEverywhere(SegmentMends.Copies copies) {
     var request =
         SetSegmentAsideRequest.newBuilder()
@@ -183,7 +183,7 @@ public final class SegmentLosses {
                     : step.run(copies, found).thenApply(done -> true));
   }
 
-  /** A file that lacks no record, but cannot get its checksum back, has an empty range. */
+  /** The offsets that a salvage loses. The range is empty if only the file's checksum is lost. */
   private static List<DamagedRange> rangesOf(Segment segment, SegmentSalvage.Result found) {
     List<LostRange> ranges =
         found.unreadable().isEmpty()

@@ -80,7 +80,8 @@ final class SegmentMends {
                   <= (known == null ? 0 : known.segment().getRecords())) {
                 return CompletableFuture.allOf();
               }
-              // No list has this stamp, so the file is garbage once the shelf forgets it.
+              // The stand-in gets a stamp that no list has, so it is garbage once the shelf forgets
+              // it.
               String name =
                   SegmentList.EMPTY.newName(0, work.broker.random(Integer.MAX_VALUE), Lineage.NONE);
               return write(copies, name, found)

@@ -29,7 +29,7 @@ final class SegmentObjects {
   private final SegmentWork work;
   private final Bucket bucket;
 
-  /** A restored partition reads the objects of its source, and notes their loss by itself. */
+  /** Identifies a read by partition too, because each partition records a loss for itself. */
   private record Read(long raftGroupId, String key) {}
 
   /** The reads of whole objects that are running. */
@@ -88,9 +88,9 @@ final class SegmentObjects {
   }
 
   /**
-   * Copies an object from the source of a restore. Says false if it is lost there. The source may
-   * go afterwards, so it is read first: a damaged copy would take the place of what can be
-   * repaired.
+   * Copies an object from the source of a restore, and returns false if it is lost there. It reads
+   * the object whole first: the source may be deleted afterwards, and only a damaged copy would be
+   * left.
    */
   CompletableFuture<Boolean> copy(Partition partition, Segment segment) {
     String key = bucket.keys().segment(partition.raftGroupId(), segment);
@@ -104,7 +104,8 @@ final class SegmentObjects {
                 readWhole(store, segment.getSource(), segment);
                 store.copy(segment.getSource(), key);
               } catch (ObjectStoreException e) {
-                // Another history, or an earlier leader, may have copied it before it went.
+                // A lost source is no failure if another history or an earlier leader has left an
+                // intact copy.
                 if (e.reason() == ObjectStoreException.Reason.UNAVAILABLE
                     || !isIntact(store, key, segment)) {
                   throw e;

@@ -37,13 +37,13 @@ import org.slf4j.LoggerFactory;
 public final class SegmentWork implements Executor {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentWork.class);
 
-  /** What any step costs of the rate. */
+  /** Each step counts as at least this many bytes against the rate. */
   private static final int STEP_BYTES_MIN = 4096;
 
   /** A pass that yields to writers gets one in so many parts of the rate. */
   private static final int YIELDING_PARTS = 8;
 
-  /** The jobs of one queue. It has room for several of each partition. */
+  /** The capacity of one queue of jobs. It has room for several jobs of each partition. */
   private static final int JOBS_MAX = 1_000_000;
 
   /**
@@ -246,7 +246,7 @@ public final class SegmentWork implements Executor {
       this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** Completes when the rate allows the next step. The time of the last one counts. */
+    /** Charges a step's bytes, and completes when the rate allows the next step. */
     CompletableFuture<Ok> spend(long bytes) {
       long nowNanos = broker.nanoTime();
       long costNanos = (long) (1e9 * Math.max(STEP_BYTES_MIN, bytes) / bytesPerSecond.getAsLong());

@@ -80,7 +80,9 @@ public final class Bucket {
     return references;
   }
 
-  /** How often the marker has gone. A store that has it again may have lost other objects. */
+  /**
+   * How often the marker has gone missing. A store that has it again may have lost other objects.
+   */
   public int markerLosses() {
     return markerLosses.get();
   }

@@ -8,7 +8,7 @@ import dev.almadia.storage.objects.ObjectStore.Item;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 
-/** Counts the calls of an object store, which is what its bill follows. */
+/** Counts the calls and bytes of an object store, which determine its bill. */
 record CountedStore(ObjectStore store, MeterRegistry meters) implements ObjectStore {
   private void count(String call) {
     Metric.OBJECT_REQUESTS.counter(meters, call).increment();

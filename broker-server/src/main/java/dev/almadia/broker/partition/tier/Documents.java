@@ -145,9 +145,9 @@ public final class Documents {
         Content.of("It is of another history.\n".getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** The note goes last, so that what is left of a foreign document stays foreign. */
+  /** Deletes both copies and then the note, so that a leftover copy still counts as foreign. */
   public static void delete(ObjectStore store, Document document) {
-    // A repair may have added a copy since the listing.
+    // Both keys are deleted, because a repair may have added a copy since the listing.
     store.delete(document.key());
     store.delete(document.key() + ObjectKeys.COPY);
     if (document.isNoted()) {

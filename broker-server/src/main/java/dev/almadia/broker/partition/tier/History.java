@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One history of a cluster, as its catalogs show it.
  *
- * @param head null if it has no catalog
+ * @param head its newest catalogs; null if it has none
  * @param isOwn it is that of the cluster that asks, so its lineage is complete
- * @param endedMs for one that has a note: when the other history began to write catalogs
+ * @param endedMs if a note marks it as foreign: when the other history began to write catalogs
  */
 record History(@Nullable TimelineHead<Catalog> head, Lineage lineage, boolean isOwn, long endedMs) {
 
@@ -31,7 +31,8 @@ record History(@Nullable TimelineHead<Catalog> head, Lineage lineage, boolean is
     List<History> all = new ArrayList<>();
     List<Document> others = catalogs;
     if (ownLineage != null) {
-      // The metadata has a catalog before the store does, so it is read after the listing.
+      // The lineage is read after the listing. The metadata records each catalog before it is
+      // written, so the lineage then covers all own catalogs in the listing.
       Lineage own = ownLineage.get();
       List<TimelineHead<Catalog>> heads =
           headsOf(store, catalogs.stream().filter(one -> !one.isForeignTo(own)).toList());
@@ -43,7 +44,7 @@ record History(@Nullable TimelineHead<Catalog> head, Lineage lineage, boolean is
     return all.isEmpty() ? List.of(new History(null, Lineage.EMPTY, false, Long.MAX_VALUE)) : all;
   }
 
-  /** The last write is first. */
+  /** The heads of the histories among these catalogs. The one that was written last is first. */
   private static List<TimelineHead<Catalog>> headsOf(ObjectStore store, List<Document> catalogs) {
     return TimelineHead.<Catalog>of(
             catalogs,
@@ -68,7 +69,8 @@ record History(@Nullable TimelineHead<Catalog> head, Lineage lineage, boolean is
             .with(newest.parsed().epoch(), newest.parsed().position()),
         false,
         catalogs.stream()
-            .filter(one -> newest.isNoted() && !one.isNoted() && one.writtenMs() > newest.writtenMs())
+            .filter(
+                one -> newest.isNoted() && !one.isNoted() && one.writtenMs() > newest.writtenMs())
             .mapToLong(Document::writtenMs)
             .min()
             .orElse(Long.MAX_VALUE));
@@ -106,7 +108,10 @@ record History(@Nullable TimelineHead<Catalog> head, Lineage lineage, boolean is
         .reversed();
   }
 
-  /** A lineage that is read from a catalog lacks the epochs that began after it. */
+  /**
+   * The position of a manifest's catalog epoch in this lineage. Unless the lineage is complete, an
+   * unknown epoch counts as the newest, because a lineage from a catalog lacks the epochs after it.
+   */
   private int placeOf(Document manifest) {
     int epoch = manifest.parsed().catalogEpoch();
     int place = lineage.indexOf(epoch);

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  * Its owner guards it.
  */
 final class LoadBudget {
-  /** A read may need two loads in a row: of an index, and of blocks. */
+  /** How long a load should take. Two in a row, of an index and of blocks, must fit into a read. */
   private static final long AIM_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private static final long FIRST_CHUNKS = 8;

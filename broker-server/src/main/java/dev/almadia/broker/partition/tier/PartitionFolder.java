@@ -59,7 +59,7 @@ final class PartitionFolder {
     this.mayReadWhole = mayReadWhole;
   }
 
-  /** The ends of the histories among these manifests. */
+  /** The heads of the histories among these manifests. */
   List<TimelineHead<SegmentList>> headsOf(List<Document> manifests) {
     return TimelineHead.<SegmentList>of(
         manifests,
@@ -82,14 +82,19 @@ final class PartitionFolder {
               .stream().min(Comparator.comparing(TimelineHead::newest, history.preference())));
     }
     Set<Document> taken =
-        numbered.stream().flatMap(Optional::stream).map(TimelineHead::newest).collect(Collectors.toSet());
+        numbered.stream()
+            .flatMap(Optional::stream)
+            .map(TimelineHead::newest)
+            .collect(Collectors.toSet());
     all.stream()
         .filter(head -> !taken.contains(head.newest()))
         .sorted(Comparator.comparingLong(head -> -head.newest().writtenMs()))
         .forEach(head -> numbered.add(Optional.of(head)));
 
-    TimelineHead<SegmentList> head = numbered.get(number <= numbered.size() ? number - 1 : 0).orElse(null);
-    TimelineHead.Intact<SegmentList> intact = head == null || head.isNewestLost() ? null : head.intact();
+    TimelineHead<SegmentList> head =
+        numbered.get(number <= numbered.size() ? number - 1 : 0).orElse(null);
+    TimelineHead.Intact<SegmentList> intact =
+        head == null || head.isNewestLost() ? null : head.intact();
     Manifest manifest =
         intact == null
             ? new Manifest(keys, raftGroupId, "", rebuild(head, all))
@@ -117,7 +122,9 @@ final class PartitionFolder {
     return new SavedPartition(manifest, origin, lost, gaps, found, warnings);
   }
 
-  /** Version 0.3.0 does not see the second copy of a manifest. */
+  /**
+   * Whether version 0.3.0 would take this manifest: the newest one, whose first copy must exist.
+   */
   private static boolean isNewest(Manifest manifest, List<Document> all) {
     if (all.isEmpty()) {
       return true;
@@ -188,11 +195,12 @@ final class PartitionFolder {
   }
 
   /**
-   * Takes the newest readable manifest of a head, and adds the objects that follow it.
+   * Takes the newest readable manifest of a history, and adds the objects that follow it.
    *
    * @param head null if the history has no manifest
    */
-  private SegmentList rebuild(@Nullable TimelineHead<SegmentList> head, List<TimelineHead<SegmentList>> all) {
+  private SegmentList rebuild(
+      @Nullable TimelineHead<SegmentList> head, List<TimelineHead<SegmentList>> all) {
     TimelineHead.Intact<SegmentList> older = head == null ? null : head.intact();
     SegmentList base = older == null ? SegmentList.EMPTY : older.content();
     List<SegmentList> others =
@@ -215,11 +223,13 @@ final class PartitionFolder {
             objects.stream().filter(one -> one.summary().segment().getRecords() > 0).toList());
     long end = TieringRules.restoredEnd(rebuilt.list());
     if (base.compactedBefore() > 0 || objects.stream().anyMatch(one -> one.summary().hasKeys())) {
-      // Compaction leaves holes too, and no object says which tombstones have expired.
+      // The holes are not reported as gaps, because compaction leaves holes too. And no object says
+      // which tombstones have expired.
       doubt(0, "is compacted and lacks its manifest, so it may lack keys, or have deleted ones");
     } else {
       for (RebuiltList.Hole hole : rebuilt.holes()) {
-        String why = head == null ? "they were trimmed, or are lost" : "no readable object has them";
+        String why =
+            head == null ? "they were trimmed, or are lost" : "no readable object has them";
         gaps.add(SavedPartition.gap(hole.fromOffset(), hole.toOffset(), why));
       }
     }
@@ -274,7 +284,10 @@ final class PartitionFolder {
     return found;
   }
 
-  /** Their manifest is not written yet, or was deleted. The store does not show which. */
+  /**
+   * Whether the folder has records beyond the list's end. Their manifest is not written yet, or was
+   * deleted; the store does not show which.
+   */
   private boolean hasRecordsAfter(SegmentList list) {
     return uploadedAfter(list).stream()
         .map(object -> summaryOf(object, bytes -> false, new ArrayList<>()))

@@ -132,7 +132,7 @@ public final class Pins {
           .getSegmentsBuilder(number)
           .setSource(source.objectOf(pin.raftGroupId, list.segments().get(number)));
     }
-    // A document cannot be empty.
+    // The version is at least 1, because an empty document would count as damaged.
     return new SegmentList(state.setVersion(Math.max(1, list.version())).build());
   }
 
@@ -164,7 +164,7 @@ public final class Pins {
     return pinned(store, keys, raftGroupId, from.getManifests(partition));
   }
 
-  /** A partition that is restored in place has no pin until its first leader has chosen. */
+  /** Chooses the manifest for a restore in place, which has no pin. Its first leader does that. */
   static Manifest inPlace(
       ObjectStore store, ObjectKeys own, Supplier<Lineage> lineage, TopicTiering.Source source) {
     boolean isOwn = source.clusterId().equals(own.clusterId());
@@ -179,7 +179,9 @@ public final class Pins {
     return pinned(store, pins.source, source.raftGroupId(), pins.source(1).getManifests(0));
   }
 
-  /** The manifest may be swept or lost by now. A later one of its history then counts. */
+  /**
+   * Reads a pinned manifest. If that is swept or lost, it takes a later one of the same history.
+   */
   static Manifest pinned(ObjectStore store, ObjectKeys keys, long raftGroupId, String pin) {
     if (pin.isEmpty()) {
       return new Manifest(keys, raftGroupId, "", SegmentList.EMPTY);
@@ -198,7 +200,7 @@ public final class Pins {
       List<TimelineHead<SegmentList>> heads =
           new PartitionFolder(store, keys, raftGroupId, bytes -> false)
               .headsOf(Documents.list(store, folder));
-      // Nothing is swept while the folder has several histories.
+      // With several histories nothing is swept, so no later manifest replaces the pinned one.
       TimelineHead.Intact<SegmentList> later = heads.size() == 1 ? heads.get(0).intact() : null;
       if (later == null
           || later.content().version() < name.position()

@@ -160,7 +160,8 @@ public final class RangeCache {
     List<Name> loaded = names.stream().filter(this::isLoaded).toList();
     loaded.forEach(name -> move(name, unread));
     if (!maybeMakeRoom(names.stream().filter(this::isAbsent).count(), chunksMax, AWAITED_NANOS)) {
-      // Readers that all keep a part would wait for each other.
+      // The loaded chunks may be dropped again. Otherwise readers that each keep a part would wait
+      // for each other.
       loaded.forEach(name -> move(name, used));
       throw new NotLoaded(Async.pause(broker, ROOM_PAUSE_MS));
     }
@@ -304,7 +305,10 @@ public final class RangeCache {
       }
     }
 
-    /** The bytes of other loads count too, because this one may wait for a thread or the link. */
+    /**
+     * Fails the load if the store has sent nothing for too long. Bytes of other loads count too,
+     * because this one may wait for a thread or for the link.
+     */
     private boolean maybeTimeOut() {
       synchronized (RangeCache.this) {
         if (isReleased) {
@@ -353,7 +357,7 @@ public final class RangeCache {
       names.forEach(name -> loading.remove(name, ended));
     }
 
-    /** After a timeout, two loads may bring the same chunk. */
+    /** Caches the chunks that are absent. After a timeout, two loads may bring the same chunk. */
     private void keep(byte[] bytes) {
       for (Name name : names) {
         int from = (int) (name.number() - first) * chunkBytes;

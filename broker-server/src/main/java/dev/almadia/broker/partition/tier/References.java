@@ -78,7 +78,7 @@ public final class References {
     this.keepMs = config.keepMs();
   }
 
-  /** The last listing may have been of another store. */
+  /** Drops the cached restores, because the catalogs may have been read from another store. */
   void forgetCatalogs() {
     inCatalogs = null;
   }
@@ -125,10 +125,14 @@ public final class References {
       Set<String> inList =
           present.contains(restored) ? listed.get(restored.partition().raftGroupId()) : Set.of();
       if (saved != null && (inList == null || !saved.containsAll(inList))) {
-        // The manifests may be of another history, and the next one may have more references.
+        // The cached keys are dropped: the manifests may be of another history, and the next one
+        // may have more references.
         reads.remove(restored.partition());
       }
-      if (saved == null || inList == null) { // It may yet adopt any manifest of its source.
+      if (saved == null
+          || inList
+              == null) { // Its source's whole folder stays, because the partition may yet adopt any
+        // manifest there.
         Source source = restored.source();
         needed.folders().add(new ObjectKeys(source.clusterId()).folder(source.raftGroupId()));
         needed.add(keysOf(store, source, Long.MIN_VALUE));
@@ -199,7 +203,8 @@ public final class References {
   }
 
   /**
-   * A catalog names a new restore long before an object that it has adopted is old enough to go.
+   * The restored partitions in the newest catalogs of all clusters. The result may be cached,
+   * because a catalog names a new restore long before an adopted object is old enough to be swept.
    */
   private List<Restored> inCatalogs(ObjectStore store) {
     Known<List<Restored>> known = inCatalogs;

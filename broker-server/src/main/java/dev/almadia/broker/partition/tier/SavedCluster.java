@@ -33,12 +33,13 @@ import org.jspecify.annotations.Nullable;
  * here. Any thread; calls with a store block.
  *
  * <p>The histories of the catalogs have the first numbers. If a partition has forked on its own,
- * further numbers choose among its other heads, and go by the first history in all else.
+ * further numbers choose among its other timeline heads. For the catalog and the other partitions,
+ * they mean the first history.
  */
 public final class SavedCluster {
   private static final int NAMED_MAX = 10;
 
-  /** Each folder that no catalog names costs a listing. */
+  /** The most unnamed folders that are checked, because each one costs a listing. */
   private static final int UNNAMED_MAX = 100;
 
   /** A restore reads at most this much of whole objects, because its caller waits. */
@@ -149,7 +150,8 @@ public final class SavedCluster {
     if (name.startsWith("@")) {
       return folder(store, name);
     }
-    // A running cluster saves its first catalog some seconds after it has begun to use the store.
+    // The own cluster may have no catalog yet, and that is no damage: it saves the first one some
+    // seconds after it has begun to use the store.
     boolean isNew = chosen.isOwn() && chosen.head() == null;
     List<CatalogTopic> found = named(isNew ? chosen.catalog() : catalog(store), name);
     if (found.isEmpty()) {
@@ -199,7 +201,7 @@ public final class SavedCluster {
         : String.join("; ", problems);
   }
 
-  /** A folder says nothing of its topic's settings, so retention must remove nothing. */
+  /** Describes a folder as a topic. Its settings are unknown, so its retention is unlimited. */
   private CatalogTopic folder(ObjectStore store, String name) {
     List<Long> folders = Backups.folders(store, keys);
     Long raftGroupId = Longs.tryParse(name.substring(1));
@@ -242,7 +244,7 @@ public final class SavedCluster {
     return problems;
   }
 
-  /** The same for one topic, which a lost catalog may have given more partitions. */
+  /** The problems that concern one topic: a lost catalog may have given it more partitions. */
   public List<String> problems(ObjectStore store, CatalogTopic topic) {
     TimelineHead<Catalog> head = chosen.head();
     boolean isInCatalog = topic.getTopic().getTopicId() != 0;
@@ -251,7 +253,7 @@ public final class SavedCluster {
         : List.of();
   }
 
-  /** The folders that no catalog names. Those of deleted topics are older than the catalog. */
+  /** The folders that no catalog names, and that were written to after the newest readable one. */
   private List<Long> newerFolders(ObjectStore store) {
     Set<Long> named =
         histories.stream()

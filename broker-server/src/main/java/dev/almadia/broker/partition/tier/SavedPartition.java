@@ -117,7 +117,7 @@ public record SavedPartition(
             segment.getFirstOffset(), segment.getEndOffset(), list.endOffset(), limits.records()));
   }
 
-  /** The part of a stretch that is at least a limit away from the end. */
+  /** The share of a range that lies at least {@code limit} before the end. */
   private static double share(long from, long to, long end, long limit) {
     if (end - to >= limit) {
       return 1;

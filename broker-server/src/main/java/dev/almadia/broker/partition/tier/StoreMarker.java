@@ -10,8 +10,8 @@ import java.util.Arrays;
 
 /**
  * The object that shows which store is a cluster's. It holds the cluster's id, and is kept twice. A
- * broker restores a copy only by a request that names the other one. So it cannot mark a store that
- * was swapped meanwhile. All calls block.
+ * broker restores a lost copy only by copying the other one within the store. So it never marks a
+ * wrong store that was swapped in meanwhile. All calls block.
  */
 public final class StoreMarker {
   private StoreMarker() {}
@@ -28,7 +28,8 @@ public final class StoreMarker {
       return true;
     }
     boolean hasCopy = Bucket.has(store, keys.marker() + ObjectKeys.COPY);
-    // The first answer may have come from another store, and the copy may be damaged.
+    // The marker is looked for again before it is overwritten: the first answer may have come from
+    // another store, and the copy may be damaged.
     if (hasCopy && !Bucket.has(store, keys.marker())) {
       copy(store, keys.marker() + ObjectKeys.COPY, keys.marker());
     }
@@ -46,7 +47,7 @@ public final class StoreMarker {
       }
       return;
     }
-    // Only a store that has the first copy can tell that the second one is missing.
+    // A missing second copy is restored only if the store has the first one.
     boolean hasFirst = isFirstIntact || Bucket.has(store, first);
     if (isFirstIntact || !Bucket.has(store, second)) {
       if (!hasFirst) {

@@ -13,19 +13,20 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of one history among the manifests or the catalogs of a folder.
+ * The newest end of one history, or timeline, among the manifests or the catalogs of a folder.
  *
  * @param newest its newest document
  * @param intact its newest document that can be read; null if there is none
  */
 record TimelineHead<M>(Document newest, @Nullable Intact<M> intact) {
-  /** Each head keeps a document in memory. */
+  /** The most heads that are found, because each one keeps a document in memory. */
   private static final int HEADS_MAX = 16;
 
   record Intact<M>(Document document, M content, Lineage lineage) {}
 
   /**
-   * Walks from the highest number down, and reads only what no head covers.
+   * Finds the heads. It walks from the highest number down, and reads only the documents that no
+   * head found so far covers.
    *
    * @param read gives null for a document that is lost
    * @param canFollow whether the second content can have come from the first. A copy of the bucket
@@ -80,7 +81,10 @@ record TimelineHead<M>(Document newest, @Nullable Intact<M> intact) {
         && canFollow.test(older.content, intact.content);
   }
 
-  /** The lineage of a lost document is unknown. But within a history, a term has one epoch. */
+  /**
+   * Whether an older document can replace this head's unreadable ones. Their lineage is unknown, so
+   * the names decide: within a history, a term has one epoch.
+   */
   private boolean mayFallBackTo(Document older) {
     DocumentName name = older.parsed();
     return intact == null

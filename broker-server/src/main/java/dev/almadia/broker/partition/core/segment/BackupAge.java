@@ -9,17 +9,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Knows for how long a leader has had each record that is not in the backup yet. It goes by the
- * monotonic clock, so no wrong time of day hides a record. One thread.
+ * Measures the backup lag: how long the leader has had each record that is not backed up yet. It
+ * uses the monotonic clock, so a wrong wall clock cannot hide an old record. One thread.
  */
 public final class BackupAge {
-  /** The clocks of two leaders differ by less. */
+  /** The wall clocks of two leaders are assumed to differ by less than this. */
   private static final long SKEW_MS = 10_000;
 
-  /** An age is too high by at most this part of the oldest one. That bounds the memory. */
+  /** Ranges are joined to bound the memory. So an age may be too high by 1/PARTS of the oldest. */
   private static final int PARTS = 256;
 
-  /** A leader looks every second, unless it is paused or the partition sleeps. */
+  /** The longest usual interval between two observations, which come every second. */
   private static final long USUAL_INTERVAL_MS_MAX = 1_200;
 
   /**
@@ -62,8 +62,9 @@ public final class BackupAge {
   /**
    * The age of a record.
    *
-   * @param appendMs gives its append time. That counts only for a record from before this leader,
-   *     or one that the backup has had and lost. It also places a record within a long interval.
+   * @param appendMs gives its append time. It is used for a record from before this leader's term,
+   *     for one that the backup has lost, and for one that arrived during a long pause between two
+   *     observations.
    * @param unknownMs the age that such a record has if its time lies in the future
    */
   public long ageMs(

@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record CompactionRules(
     long minAgeMs, long maxAgeMs, long deletesMs, long intervalMs, SegmentLimits limits) {
-  /** So many small neighbours are merged, at least and at most. */
+  /** A merge joins at least MERGED_MIN and at most MERGED_MAX small adjacent segments. */
   private static final int MERGED_MIN = 8;
 
   private static final int MERGED_MAX = 64;
 
-  /** At most so many segments that were rolled by time wait to be old enough. */
+  /** Rolls by time leave at most this many segments that are too young to be compacted. */
   private static final int YOUNG_SEGMENTS_MAX = 8;
 
   /**
@@ -95,7 +95,8 @@ public record CompactionRules(
         fresh.stream().mapToLong(Segment::getFirstAppendMs).reduce(now.nowMs(), Math::min);
     long leftSinceMs = list.compaction().getSupersededSinceMs();
     long sinceMs = leftSinceMs == 0 ? freshSinceMs : Math.min(leftSinceMs, freshSinceMs);
-    // A pass that ends before the last one could not remove all that this has left.
+    // A pass that ends before the last mark is not thorough by age, because it cannot remove all
+    // the superseded records that earlier passes have left.
     boolean isWhole = covered.get(covered.size() - 1).getEndOffset() >= list.compactedBefore();
     boolean isThorough = isAsked || (isWhole && now.nowMs() - sinceMs >= maxAgeMs);
     long expiredBefore = expiredBefore(list, now);
@@ -109,8 +110,9 @@ public record CompactionRules(
   }
 
   /**
-   * The pass that is due among the segments that are not lost; null if none is. A lost one may come
-   * back with deleted values, so such a pass adds no mark and removes no tombstone behind it.
+   * The pass that is due among the segments that are not lost; null if none is. A lost segment may
+   * come back with values whose keys were deleted later. So such a pass adds no mark, and removes
+   * no tombstone that follows the lost segment.
    *
    * @param passedEnd the end of the last such pass, which stands in for its mark
    */
@@ -145,7 +147,10 @@ public record CompactionRules(
     return minAgeMs == 0 ? Long.MAX_VALUE : now.agingMs().applyAsLong(minAgeMs) - minAgeMs;
   }
 
-  /** The search goes backwards, because a wrong clock may have dated an older segment ahead. */
+  /**
+   * How many of the oldest segments a pass may cover. It searches from the newest one, because a
+   * wrong clock may have given an older segment a time in the future.
+   */
   private int covered(SegmentList list, Moment now) {
     long oldMs = oldMs(now);
     int count = list.segments().size();
@@ -160,7 +165,8 @@ public record CompactionRules(
   }
 
   /**
-   * The list's last record always stays, so Kafka's consumers reach the end without an empty batch.
+   * The offset before which tombstones have expired. It never passes the list's last record, so
+   * that Kafka's consumers reach the end without an empty batch.
    */
   private long expiredBefore(SegmentList list, Moment now) {
     long oldMs = now.agingMs().applyAsLong(deletesMs) - deletesMs;
@@ -172,15 +178,15 @@ public record CompactionRules(
   }
 
   /**
-   * Compacted neighbours that should become one segment; empty if there are none. No segment is
-   * most of a merge, so a record is written again only when its segment doubles.
+   * Compacted adjacent segments that should become one; empty if there are none. The largest of
+   * them has at most half of the bytes, so a record is written again only when its segment doubles.
    */
   public List<Segment> merge(SegmentList list, Predicate<Segment> isLost) {
     return merge(list, list.numberOf(list.compactedBefore()), limits, Long.MAX_VALUE, isLost);
   }
 
   /**
-   * The same among the first segments of any list.
+   * Finds such segments among the first {@code clean} segments of any list.
    *
    * @param spanMs a merged segment has the appends of at most this time
    */
@@ -197,7 +203,7 @@ public record CompactionRules(
         largest = Math.max(largest, segment.getBytes());
         if (limits.isFull(bytes, records)
             || isLost.test(segment)
-            // The result would be uploaded, even if tiering is off.
+            // A merge with an uploaded segment would upload this one, even if tiering is off.
             || (from < list.uploadedCount() && !segment.getUploaded())
             || segment.getLastAppendMs() - list.segments().get(from).getFirstAppendMs() > spanMs) {
           break;

@@ -44,7 +44,7 @@ final class DamagedBlocks {
             .toList();
   }
 
-  /** The batches that agree with themselves, and end at this offset at the latest. */
+  /** The batches that pass their own checks, and end at this offset at the latest. */
   static List<Found> search(byte[] bytes, long endOffset) {
     List<Found> found = new ArrayList<>();
     ByteBuffer in = ByteBuffer.wrap(bytes);
@@ -88,7 +88,10 @@ final class DamagedBlocks {
         : null;
   }
 
-  /** The search then stays out of the batch's values, which could look like batches. */
+  /**
+   * Whether a damaged batch has the right length. If so, the search skips the batch, because its
+   * values could look like batches.
+   */
   private static boolean isLengthRight(Found damaged) {
     return parse(damaged.batch) != null;
   }
@@ -136,14 +139,14 @@ final class DamagedBlocks {
     return times.getCount() == stored.count() && times.getMax() == batch.highestTimeMs();
   }
 
-  /** A bad sector can begin behind the records, in the producer or the transaction's id. */
+  /** Checks the producer and the transaction id, which the records' checksum does not cover. */
   private static boolean hasItsEnd(StoredBatches.Stored stored) {
     ByteSlice producer = stored.producer();
     ByteSlice id = stored.transaction().id();
     boolean isText = IntStream.range(id.offset(), id.end()).allMatch(at -> id.array()[at] > 0);
     byte[] stamp = Arrays.copyOfRange(producer.array(), producer.offset(), producer.end());
     try {
-      // A zeroed number parses, but is never written.
+      // A field that damage has zeroed still parses, but then serializes to other bytes.
       return isText && Arrays.equals(ProducerStamp.parseFrom(stamp).toByteArray(), stamp);
     } catch (InvalidProtocolBufferException e) {
       return false;

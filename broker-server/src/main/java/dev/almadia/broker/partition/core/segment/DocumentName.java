@@ -4,7 +4,7 @@ package dev.almadia.broker.partition.core.segment;
 import dev.almadia.broker.core.Lineage;
 
 /**
- * What the name of a manifest or a catalog says. {@link ObjectKeys} has the forms.
+ * The numbers in the name of a manifest or a catalog. {@link ObjectKeys} has the formats.
  *
  * @param term of the list's last change, or of the metadata leader
  * @param position the list's version, or the catalog's number in its term

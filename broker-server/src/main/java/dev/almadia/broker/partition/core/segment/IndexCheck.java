@@ -110,7 +110,7 @@ final class IndexCheck {
     return read(index.position(from), index.position(to) - index.position(from));
   }
 
-  /** No read begins before an earlier one. */
+  /** Reads through a buffer of one piece. No read may begin before an earlier one. */
   private byte[] read(long position, int length) {
     if (position + length > piecePosition + piece.length) {
       piece =

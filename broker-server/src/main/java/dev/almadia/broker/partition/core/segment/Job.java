@@ -9,7 +9,7 @@ import java.util.List;
 public sealed interface Job {
   /** The jobs that pause together after a failure. */
   enum Kind {
-    /** All other jobs need these, so they pause with them. */
+    /** Jobs that all others depend on. While these pause, all jobs do. */
     BASIC,
     ROLL,
     KEY_INDEX,

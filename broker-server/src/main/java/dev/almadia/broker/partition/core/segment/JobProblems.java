@@ -6,15 +6,15 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Why each kind of job of a partition has failed, until it succeeds or is no longer due. One
- * thread.
+ * Remembers why each kind of a partition's jobs has failed, until it succeeds or is no longer due.
+ * One thread.
  *
  * <p>On a busy partition, a pass can take hours to end, and a merge waits for it. An outage of the
- * object store must not be reported for so long. So its problem also ends when other jobs succeed,
- * and it has not come back for a while.
+ * object store must not be reported for so long. So a problem of the object store also ends when
+ * another job succeeds, if it has not recurred for a minute.
  */
 public final class JobProblems {
-  /** Several retries, so that a store that keeps failing is reported without a gap. */
+  /** Spans several retries, so that a store that keeps failing is reported without a gap. */
   static final long STORE_QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private record Problem(String text, boolean isOfObjectStore, long seenNanos) {}
@@ -30,7 +30,9 @@ public final class JobProblems {
     problems.put(kind, new Problem(text, isOfObjectStore, nowNanos));
   }
 
-  /** A job has succeeded. A pass consists of many, and may fail at the same one again. */
+  /**
+   * Clears a job's problem. A pass clears it only at its end, since a later step may fail again.
+   */
   public void onSuccess(Job.Kind kind, boolean hasPassEnded, long nowNanos) {
     problems.remove(Job.Kind.BASIC);
     if (kind != Job.Kind.PASS || hasPassEnded) {

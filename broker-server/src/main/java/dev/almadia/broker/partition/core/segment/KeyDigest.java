@@ -6,8 +6,8 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * The first 16 bytes of a key's SHA-256. Nobody can find two keys with the same, so it stands for
- * the key. Digests are ordered as two signed numbers.
+ * The first 16 bytes of a key's SHA-256. Nobody can find two keys with the same digest, so it
+ * stands for the key. Digests are ordered as two signed numbers.
  */
 public record KeyDigest(long high, long low) {
   public static KeyDigest of(ByteBuffer key) {

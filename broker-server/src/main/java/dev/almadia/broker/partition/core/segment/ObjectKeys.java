@@ -27,10 +27,10 @@ public record ObjectKeys(String clusterId) {
   public static final String SEGMENT = ".segment";
   public static final String MANIFEST = ".manifest";
 
-  /** Follows the key of the marker, a manifest or a catalog in that of its second copy. */
+  /** The suffix of the second copy of the marker, a manifest or a catalog. */
   public static final String COPY = ".copy";
 
-  /** Follows the key of a manifest or catalog in that of a note, which says that it is foreign. */
+  /** The suffix of the note that marks a manifest or a catalog as one of another history. */
   public static final String NOTE = ".foreign";
 
   private static final Pattern CLUSTER_ID = Pattern.compile("[\\w-]{1,64}");
@@ -67,12 +67,14 @@ public record ObjectKeys(String clusterId) {
     return top() + "schemas/";
   }
 
-  /** A registry has the numbers of the first catalog that names it, and the end of its log. */
+  /** Names a saved registry by the first catalog that refers to it, and by its log's end offset. */
   public static String registryName(long metadataTerm, long number, int epoch, long offset) {
     return metadataTerm + "-" + number + "-" + epoch + "-" + offset + ".schemas";
   }
 
-  /** Two histories can reach the same numbers. With this, neither overwrites the other. */
+  /**
+   * The CRC in a name. It keeps two histories with the same numbers from overwriting each other.
+   */
   private static String crcOf(Message content) {
     CRC32C crc = new CRC32C();
     crc.update(content.toByteArray());
@@ -87,7 +89,7 @@ public record ObjectKeys(String clusterId) {
     return folder(raftGroupId) + "manifests/";
   }
 
-  /** A trim changes a list and not its version, so the name has the start too. */
+  /** Names a list's manifest. The name has the start offset, because a trim keeps the version. */
   public static String manifestName(SegmentList list, int catalogEpoch) {
     int epoch = list.lineage().last();
     return list.version()

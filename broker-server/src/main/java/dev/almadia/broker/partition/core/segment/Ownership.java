@@ -9,9 +9,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Tells the objects of a partition's history from those of another, which has begun with a copy of
- * the data directories or an unsafe recovery. The own list must be that of a confirmed leader, and
- * newer than the listing.
+ * Tells the objects of a partition's history from those of another history. Histories diverge when
+ * data directories are copied or restored, or after an unsafe recovery. The list that is passed as
+ * {@code own} must be that of a confirmed leader, and newer than the listing of the objects.
  */
 public final class Ownership {
   private Ownership() {}
@@ -31,9 +31,9 @@ public final class Ownership {
   }
 
   /**
-   * Whether the own list can have come from a manifest without an epoch. A segment is in every list
-   * from the change that adds it to the one that replaces it. Later rewrites and trims can remove
-   * this evidence, so the leader leaves a note beside a manifest that fails.
+   * Whether the leader's own list can descend from a manifest without an epoch. A segment is in
+   * every list from the change that adds it to the one that replaces it. Later rewrites and trims
+   * can remove this evidence, so the leader leaves a note beside a manifest that fails this test.
    */
   public static boolean canFollow(SegmentList manifest, SegmentList own) {
     long term = manifest.state().getTerm();
@@ -50,10 +50,11 @@ public final class Ownership {
   }
 
   /**
-   * The listed rewrites that may have replaced some garbage. If one of them is lost, the garbage
-   * has the last copy of its records.
+   * The listed rewrites that may have replaced some of these garbage objects. A sweep checks them
+   * first: if a rewrite is lost, the garbage has the last copy of its records.
    *
-   * @param oldest the oldest manifest, which has no successor of the segments that it names
+   * @param oldest the oldest manifest. The segments that it names were replaced only after its
+   *     version
    */
   public static List<Segment> successors(
       List<String> garbage, SegmentList oldest, SegmentList own) {

@@ -66,7 +66,10 @@ public record PassPlan(
         .build();
   }
 
-  /** Without a mark, its tombstones wait for the next one. So the closest neighbours lose least. */
+  /**
+   * The mark to drop: the one whose neighbours are closest in time. Its tombstones then expire with
+   * the next mark, so this choice delays them least.
+   */
   private static int leastNeeded(List<CompactionMark> marks) {
     return IntStream.range(1, marks.size() - 1)
         .boxed()

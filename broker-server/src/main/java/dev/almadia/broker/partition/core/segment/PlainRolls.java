@@ -17,7 +17,7 @@ public record PlainRolls(@Nullable LogEnd seen, @Nullable LogEnd oldEnough) {
   static final PlainRolls INITIAL = new PlainRolls(null, null);
 
   /**
-   * What is known after another look at the log.
+   * Returns the state after another observation of the log.
    *
    * @param first the first batch that is in no segment
    * @param end the end of the log now, by a monotonic clock
@@ -39,7 +39,7 @@ public record PlainRolls(@Nullable LogEnd seen, @Nullable LogEnd oldEnough) {
     return limits.isFull(end.bytes() - first.startBytes(), end.offset() - first.firstOffset());
   }
 
-  /** Whether a record outlives the wait and the time after it, if the writes go on at this rate. */
+  /** Whether retention keeps a record long enough to be worth a roll, at the present write rate. */
   private static boolean isKeptLong(
       LogEnd from, LogEnd to, RetentionLimits retention, SegmentLimits limits) {
     long lifeMs = limits.plainAgeMs() + limits.plainKeptMs();

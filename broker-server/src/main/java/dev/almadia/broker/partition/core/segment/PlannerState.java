@@ -90,7 +90,7 @@ public record PlannerState(
         || isRequestServed();
   }
 
-  /** For how long compaction has had something to do. */
+  /** For how long compaction has been due. */
   public long lateMs(long nowNanos) {
     return dueSinceNanos == NONE ? 0 : TimeUnit.NANOSECONDS.toMillis(nowNanos - dueSinceNanos);
   }

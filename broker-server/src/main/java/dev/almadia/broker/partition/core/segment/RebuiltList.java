@@ -68,13 +68,13 @@ public record RebuiltList(SegmentList list, List<Hole> holes, long forkOffset) {
   }
 
   /**
-   * Goes on from the end of an older list.
+   * Rebuilds a list by appending the objects that follow an older manifest.
    *
    * @param base the newest readable manifest; empty if there is none
    * @param lostName the name of the newest manifest; empty if that is gone too
    */
   public static RebuiltList of(SegmentList base, String lostName, List<Found> objects) {
-    // The name of a manifest has its list's start.
+    // The second number in a manifest's name is the start offset of its list.
     long trimmedBefore = lostName.isEmpty() ? 0 : ObjectKeys.numbersOf(lostName)[1];
     int epoch = lostName.isEmpty() ? Lineage.NONE : DocumentName.of(lostName).epoch();
     long startOffset = Math.max(trimmedBefore, base.state().getStartOffset());
@@ -107,7 +107,8 @@ public record RebuiltList(SegmentList list, List<Hole> holes, long forkOffset) {
       if (next.first() > end) {
         holes.add(new Hole(end, next.first()));
       }
-      // Compaction leaves a gap before the first record too. That is no sign of a trim.
+      // A segment grows backwards to cover a gap. Before the first segment it does so only if it is
+      // compacted, because otherwise the gap is taken for a trim.
       boolean takesGap = !segments.isEmpty() || (next.summary.hasKeys() && next.first() > end);
       segments.add(
           takesGap ? next.segment().toBuilder().setFirstOffset(end).build() : next.segment());
@@ -160,7 +161,8 @@ public record RebuiltList(SegmentList list, List<Hole> holes, long forkOffset) {
       chosen.tailMap(conflict.loser.end(), true).values().removeIf(conflict::rulesOut);
     }
     for (Conflict conflict : conflicts) {
-      // After an unsafe recovery, the histories part inside a segment.
+      // The loser keeps its records before the winner's first offset: after an unsafe recovery, two
+      // histories can diverge inside a segment.
       Found loser = conflict.loser;
       Map.Entry<Long, Found> before = chosen.lowerEntry(conflict.winner.first());
       if (loser.first() < conflict.winner.first()

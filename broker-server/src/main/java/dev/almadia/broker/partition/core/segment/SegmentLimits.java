@@ -5,13 +5,14 @@ package dev.almadia.broker.partition.core.segment;
  * The sizes and times of segments. All brokers must have the same; the simulator makes them small.
  *
  * @param bytes a segment is full at this size
- * @param records or with this many records, which bounds the memory for its keys
+ * @param records a segment is also full with this many records, which bounds the memory for its
+ *     keys
  * @param blockBytes a block ends with the batch that brings it to this size
  * @param stepBytes background work goes in steps of this size
  * @param passBytesMin fewer new bytes are not worth a pass
  * @param mergedMax most segments whose superseded records a pass remembers at once
  * @param plainAgeMs a topic without compaction rolls records that are this old
- * @param plainKeptMs and only if it keeps them for this much longer
+ * @param plainKeptMs such a topic rolls only if it keeps the records for this much longer
  * @param replicaWaitMs how long a change waits for replicas beyond a majority
  * @param retryMs pause after a failure
  * @param abortedMax most aborted and open Kafka transactions in a log; it rolls at half of that

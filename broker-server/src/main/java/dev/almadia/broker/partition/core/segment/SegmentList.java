@@ -20,7 +20,7 @@ public final class SegmentList {
   /** Keeps the checkpoint at about 10 MB. A partition with so many segments rolls no more. */
   public static final int SEGMENTS_MAX = 100_000;
 
-  /** A repair that makes the state anew skips so many versions, which may have been used. */
+  /** A repair that rebuilds the state skips this many versions, since they may have been used. */
   public static final long REMADE_VERSIONS = 1L << 32;
 
   private final SegmentListState state;
@@ -121,8 +121,9 @@ public final class SegmentList {
   }
 
   /**
-   * The end to report to a reader. This list may be newer than the reader's view, and lack records
-   * that later ones have superseded. The reader must then not believe that it has all keys.
+   * The high watermark to report to a reader. This list may be newer than the reader's view, and
+   * lack records that later ones have superseded. So the result is at least the list's end, or the
+   * reader would believe that it has seen all keys.
    */
   public long highWatermark(long ofView) {
     return Math.max(ofView, endOffset);
@@ -165,7 +166,7 @@ public final class SegmentList {
   }
 
   /**
-   * The number of segments that end at or before an offset, and so that of the one which holds it.
+   * The number of the segment that holds an offset: the count of those that end at or before it.
    */
   public int numberOf(long offset) {
     return Searches.first(
@@ -222,7 +223,7 @@ public final class SegmentList {
     return new Lineage(state.getLineage());
   }
 
-  /** How the names for the next change of this term begin. */
+  /** The prefix of all segment names for the next change in this term. */
   public String stamp(long term) {
     return term + "-" + version() + "-";
   }
@@ -241,7 +242,7 @@ public final class SegmentList {
           .addSegments(added)
           .addAllSegments(segments().subList(numberOf(added.getEndOffset()), segments().size()));
       if (added.getEndOffset() <= state.getStartOffset()) {
-        // A trim has overtaken the change.
+        // A trim has removed the segment's whole range meanwhile, so it is not added.
         next.clearSegments().addAllSegments(segments());
       }
     }

@@ -175,7 +175,10 @@ public final class SegmentPlanner {
             || rules.isRollDue(facts.list(), first, momentOf(facts, log)));
   }
 
-  /** Null if no roll can run. A full list gets room from merges and from retention. */
+  /**
+   * The batch with which a roll would begin; null if there is none, rolls pause, or the list is
+   * full. Merges and retention make room in a full list.
+   */
   private static @Nullable LoggedBatch firstRollable(
       SegmentFacts facts, Log log, PlannerState state) {
     return facts.list().isFull() || state.isPaused(Job.Kind.ROLL) ? null : log.firstRollable();
@@ -201,7 +204,7 @@ public final class SegmentPlanner {
         });
   }
 
-  /** Compaction is late from its first job until it has nothing to do, or a pass ends. */
+  /** Tracks since when compaction is due: from its first job until it is idle, or a pass ends. */
   private static Plan withDueTime(Plan plan, SegmentFacts facts) {
     PlannerState state = plan.state();
     boolean isDue =
@@ -234,8 +237,8 @@ public final class SegmentPlanner {
   }
 
   /**
-   * A tiered topic with few records rolls small segments, which would fill its list within two
-   * years. So the uploaded ones are merged.
+   * Plans a tiered topic without compaction. It merges uploaded segments, because a topic with few
+   * records rolls small ones, which would fill its list within two years.
    */
   private Plan nextTiered(SegmentFacts facts, Log log, PlannerState state) {
     LoggedBatch first = firstRollable(facts, log, state);
@@ -287,8 +290,9 @@ public final class SegmentPlanner {
   }
 
   /**
-   * No roll reaches the queue entries behind an open Kafka transaction. A busy partition always has
-   * one, so later entries are not counted until the rolls have passed the earlier ones.
+   * Plans a roll, with the queue entries that it should free. No roll reaches the entries behind an
+   * open Kafka transaction, and a busy partition always has one. So the target then stays the same
+   * until the rolls have passed it.
    */
   private static Plan roll(
       Log log, long endOffsetMax, long oldMs, boolean indexesKeys, PlannerState state) {
@@ -308,7 +312,7 @@ public final class SegmentPlanner {
     return TopicTiering.isOn(facts.topic().config());
   }
 
-  /** Only uploaded records can leave a disk, so a low one does not wait for tiering.lag. */
+  /** Whether to roll for an upload. A low disk rolls at once, since only uploads can free it. */
   private static boolean isUploadDue(SegmentFacts facts, LoggedBatch first) {
     return facts.broker().roomBytes() < 0
         || TieringRules.isRollDue(facts.topic().config(), facts.store().ageMs().applyAsLong(first));

@@ -65,8 +65,9 @@ public record SegmentReader(Segment segment, SegmentIndex index, Source file) {
   }
 
   /**
-   * As {@link #read}, for a rewrite that has all records before the offset. A batch that reaches
-   * back is damage: the checksums of a restored object do not show that it fits its neighbours.
+   * As {@link #read}, for a rewrite that has all records before the offset. A batch that overlaps
+   * the one before it counts as damage, because a restored object can be malformed and still have
+   * right checksums.
    */
   public List<Batch> readFollowing(long offset, long bytesMax) {
     List<Batch> batches = read(offset, bytesMax);

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * listed checksum, even if no copy has the indexes.
  */
 public final class SegmentSalvage {
-  /** Half of it holds the largest batch. */
+  /** The largest window. The largest batch fits into half of it. */
   private static final int WINDOW_BYTES_MAX = 24 << 20;
 
   private static final int VOTERS = 3;
@@ -151,7 +151,9 @@ public final class SegmentSalvage {
     wantNextBlock(rows);
   }
 
-  /** A window without a whole batch grows, and then moves on by half. */
+  /**
+   * Takes the batches of a window. Without any, the window doubles, and at last moves on by half.
+   */
   private void takeWindow(Part part, List<byte[]> versions) {
     addAll(
         part.position,
@@ -190,7 +192,9 @@ public final class SegmentSalvage {
     }
   }
 
-  /** The checksums of a restored object do not show that a broker wrote it. */
+  /**
+   * Adds a batch. It refuses a malformed one, which a restored object can have despite checksums.
+   */
   private void add(SegmentReader.Batch batch) {
     if (StoredBatches.read(batch.bytes()).firstOffset() < writer.endOffset()) {
       throw malformed();

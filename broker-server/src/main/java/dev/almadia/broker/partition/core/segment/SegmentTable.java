@@ -50,7 +50,7 @@ public final class SegmentTable {
     if (entry.kind() == EntryKind.LOG_START && list.version() > 0) {
       long startOffset = LogStart.decode(entry.payload()).nextOffset();
       if (startOffset > list.endOffset()) {
-        // This trim was under way when the first segment was listed.
+        // This trim was proposed before the first segment was listed, so the list follows it here.
         trim(startOffset);
       }
     }
@@ -75,7 +75,8 @@ public final class SegmentTable {
   }
 
   /**
-   * Repeats a trim whose entry was given up, if the change's segment begins where that one ended.
+   * Repeats a trim whose log entry was lost and given up. Such a trim shows as a change whose
+   * segment begins inside a listed one.
    */
   public void trimFor(SegmentChange change) {
     long firstOffset = change.getSegment().getFirstOffset();
@@ -98,7 +99,10 @@ public final class SegmentTable {
         list.isEmpty() ? logStartOffset : list.segments().get(0).getFirstOffset());
   }
 
-  /** An older checkpoint would take a cut of the log for a trim. */
+  /**
+   * The index that a checkpoint must reach before the log is cut. An older checkpoint has no list,
+   * so a replica would take the cut for a trim.
+   */
   public long firstChangeIndex() {
     return firstChangeIndex;
   }
@@ -148,7 +152,7 @@ public final class SegmentTable {
    * for the version of its stamp. Any thread.
    */
   public List<String> garbage(Collection<String> names) {
-    // In this order: the list then has all changes of earlier terms.
+    // The term is read before the list, so that the list has all changes of earlier terms.
     long term = appliedTerm;
     SegmentList known = list;
     Set<String> listed =

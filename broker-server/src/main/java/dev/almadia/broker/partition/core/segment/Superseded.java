@@ -53,7 +53,8 @@ public final class Superseded {
   /** Whether the segment must be rewritten in this pass. */
   public boolean needsRewrite(PassPlan pass) {
     KeyCounts keys = segment.getKeys();
-    // The index does not say which keys the segment's own superseded records have.
+    // With a tombstone, any record that the segment itself supersedes may be a deleted value: the
+    // index does not say which keys those records have.
     boolean holdsDeletedValue =
         hasDeletedKey || (keys.hasFirstTombstoneOffset() && keys.getSuperseded() > 0);
     // Aborted records must be gone before their marker expires.

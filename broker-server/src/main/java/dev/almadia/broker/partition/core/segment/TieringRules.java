@@ -24,13 +24,14 @@ public final class TieringRules {
     return ageMs >= lagMs - Math.min(UPLOAD_MS, lagMs / 2);
   }
 
-  /** Whether the list does not show a segment in its partition's folder. */
+  /** Whether a segment is not yet marked as stored in its partition's folder. */
   public static boolean isUnmarked(Segment segment) {
     return !segment.getUploaded() || !segment.getSource().isEmpty();
   }
 
   /**
-   * The end of the next mark; 0 if there is nothing to mark. Uploads are marked before copies.
+   * The offset up to which the next change marks segments as stored; 0 if there is nothing to mark.
+   * Uploads are marked before the copies of a restore.
    *
    * @param stored the names of unmarked segments that are in the partition's folder
    */
@@ -142,7 +143,7 @@ public final class TieringRules {
   /** A partition's list in the object store. The key is empty if it has none. */
   public record Manifest(ObjectKeys keys, long raftGroupId, String key, SegmentList list) {}
 
-  /** The only step of an empty start: it takes the offsets before the first record. */
+  /** The only change of a partition that restarts empty: it skips the offsets before this one. */
   public static SegmentChange.Builder emptyStart(long offset) {
     return SegmentChange.newBuilder()
         .setAdoption(
@@ -177,7 +178,8 @@ public final class TieringRules {
             .setStartOffset(firstOffset(whole))
             .setEndOffset(endOffset)
             .setLast(isLast);
-    // Without epochs, two histories could otherwise give one name to different segments.
+    // The names include a hash of the manifest's key. Without epochs, two histories could otherwise
+    // give one name to different segments.
     int firstNumber = manifest.key().hashCode();
     for (Segment segment : whole.segments().subList(from, to)) {
       step.addSegments(
