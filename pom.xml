@@ -49,7 +49,7 @@
     <grpc.version>1.83.1</grpc.version>
     <protobuf.version>4.36.1</protobuf.version>
     <netty.version>4.2.18.Final</netty.version>
-    <!-- RocksManifest, ManifestChange, TableFile and TableBlocks in storage parse RocksDB's internal formats.
+    <!-- RocksManifest, ManifestChange, TableFile, TableBlocks and their helpers in storage parse RocksDB's internal formats.
          So a new version needs the whole damage sweep (docs/damage-sweep.md). -->
     <rocksdb.version>11.8.1</rocksdb.version>
     <zstd.version>1.5.7-25</zstd.version>

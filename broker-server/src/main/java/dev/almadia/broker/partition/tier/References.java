@@ -129,10 +129,8 @@ public final class References {
         // may have more references.
         reads.remove(restored.partition());
       }
-      if (saved == null
-          || inList
-              == null) { // Its source's whole folder stays, because the partition may yet adopt any
-        // manifest there.
+      if (saved == null || inList == null) {
+        // The source's whole folder stays, because the partition may yet adopt any manifest there.
         Source source = restored.source();
         needed.folders().add(new ObjectKeys(source.clusterId()).folder(source.raftGroupId()));
         needed.add(keysOf(store, source, Long.MIN_VALUE));
