@@ -3,7 +3,9 @@ package dev.almadia.simulation.mutants;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -28,6 +30,9 @@ final class Hunt implements AutoCloseable {
    */
   record Found(long seeds, long seed, String message) {}
 
+  private record Run(String scenario, long seed) {}
+
+  private final Set<Run> soundRuns = ConcurrentHashMap.newKeySet();
   private final ExecutorService pool =
       Executors.newCachedThreadPool(
           task -> {
@@ -65,12 +70,22 @@ final class Hunt implements AutoCloseable {
       join(worker);
     }
     Found found = search.best();
-    String without = found == null ? null : runBounded(sound, scenario, found.seed());
-    if (found != null && without != null) {
-      throw new IllegalStateException(
-          "seed " + found.seed() + " fails without the bug too: " + without);
+    if (found != null) {
+      demandSound(new Run(scenario, found.seed()));
     }
     return found;
+  }
+
+  /** Many bugs show in the same seed, which runs only once without them. */
+  private void demandSound(Run run) {
+    if (!soundRuns.contains(run)) {
+      String without = runBounded(sound, run.scenario(), run.seed());
+      if (without != null) {
+        throw new IllegalStateException(
+            "seed " + run.seed() + " fails without the bug too: " + without);
+      }
+      soundRuns.add(run);
+    }
   }
 
   private static void join(Future<?> worker) {
