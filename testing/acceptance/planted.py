@@ -105,7 +105,7 @@ def find(name, options, class_path):
         work = pathlib.Path(folder)
         classes = work / "nothing" if options.unchanged else plant(name, work, class_path)
         (work / "plan.json").write_text(json.dumps(plan))
-        command = [TOP / "deploy/src/dist/bin/almadia", "chaos", "run", work / "plan.json"]
+        command = [TOP / "deploy/src/dist/bin/almadia", "chaos", "run", work / "plan.json", "--pace", "100"]
         run = subprocess.run(
             [*command, "--dir", work / "run", "--report", work / "report"],
             env={**os.environ, "ALMADIA_CLASS_PATH": f"{classes}:{class_path}"},

@@ -18,6 +18,8 @@ import java.util.Map;
  * @param seconds how long it took
  * @param brokers that formed the cluster
  * @param processors that each broker was told it has; 0 if it saw those of the machine
+ * @param pacePercent the share of their rates at which the workloads met the faults; 0 if the run
+ *     ended before that was measured
  * @param episodes in order
  * @param leftOut planned faults that this machine does not support, with the reason
  * @param samples of the brokers' processes
@@ -33,6 +35,7 @@ public record ChaosReport(
     double seconds,
     int brokers,
     int processors,
+    int pacePercent,
     List<Episode> episodes,
     Map<String, String> leftOut,
     List<ProcessSample> samples,
@@ -104,6 +107,7 @@ public record ChaosReport(
         seconds,
         brokers,
         processors,
+        pacePercent,
         episodes,
         leftOut,
         samples,

@@ -32,6 +32,7 @@ public final class ChaosRun {
    * @param command that repeats it, for people
    * @param version of the brokers
    * @param processors that each broker is told it has; 0 if it sees those of the machine
+   * @param pacePercent the share of their rates at which the workloads run; 0 to measure it
    * @param keepsGoing whether to continue after a violation
    */
   public record Order(
@@ -43,6 +44,7 @@ public final class ChaosRun {
       String command,
       String version,
       int processors,
+      int pacePercent,
       boolean keepsGoing) {
     /** The settings that the plan's workloads need on all brokers, each as {@code name=value}. */
     public List<String> brokerSettings() {
@@ -61,6 +63,7 @@ public final class ChaosRun {
   private final Order order;
   private final Site site;
   private final Consumer<String> progress;
+  private final RunPace pace;
   private final Instant startedAt = Instant.now();
   private final long startNanos = System.nanoTime();
   private final Map<String, String> leftOut = new LinkedHashMap<>();
@@ -75,6 +78,7 @@ public final class ChaosRun {
     this.order = order;
     this.site = site;
     this.progress = progress;
+    this.pace = new RunPace(order.pacePercent(), this::say);
   }
 
   private double seconds() {
@@ -122,6 +126,7 @@ public final class ChaosRun {
               client,
               order.plan(),
               order.chosen(),
+              pace,
               order.directory(),
               new LoggedIncidents(),
               this::seconds,
@@ -151,6 +156,7 @@ public final class ChaosRun {
         seconds(),
         site.brokers().size(),
         order.processors(),
+        pace.percent(),
         episodes,
         leftOut,
         samples,

@@ -56,6 +56,11 @@ final class EpisodeRun {
   private static final Duration FINISH = Duration.ofSeconds(60);
   private static final int PARTITIONS = 12;
 
+  /** Clients need a moment to take up a new pace, and brokers to finish the previous one's work. */
+  private static final long PACE_SETTLE_MILLIS = 2_000;
+
+  private static final long PACE_TRIAL_MILLIS = 4_000;
+
   /** After the faults, the workloads get so long to do what a slow machine has kept them from. */
   private static final Duration CATCH_UP = Duration.ofSeconds(60);
 
@@ -64,6 +69,7 @@ final class EpisodeRun {
    *
    * @param client of the whole cluster
    * @param workloads beside the steady load
+   * @param pace of those workloads
    * @param directory receives the histories of failed workloads
    * @param incidents remembers how far earlier episodes have read the logs
    * @param seconds since the run began
@@ -74,6 +80,7 @@ final class EpisodeRun {
       AlmadiaClient client,
       ChaosPlan plan,
       List<WorkloadKind> workloads,
+      RunPace pace,
       Path directory,
       LoggedIncidents incidents,
       DoubleSupplier seconds,
@@ -114,7 +121,8 @@ final class EpisodeRun {
               stage.site()::sourceCluster,
               prefix() + kind.name() + "-",
               random.nextLong() >>> 1,
-              stage.plan().clientRate());
+              stage.plan().clientRate(),
+              stage.pace().workloads());
       workloads.put(kind.name(), kind.create(context));
     }
   }
@@ -127,9 +135,11 @@ final class EpisodeRun {
     double from = stage.seconds().getAsDouble();
     say(next.text() + " begins");
     List<ChaosReport.Verdict> verdicts = new ArrayList<>();
+    stage.pace().beginEpisode();
     try {
       if (isDone(Workload::start) && isDone(Workload::prepare) && isServed()) {
         breakThings();
+        stage.pace().lift();
         awaitEnoughWork();
         Map<String, Account> accounts = finish();
         accounts.forEach((name, account) -> verdicts.add(judge(name, account)));
@@ -140,6 +150,7 @@ final class EpisodeRun {
       problems.add("it ended early: " + e);
       say("ended early: " + e);
     } finally {
+      stage.pace().lift();
       workloads.values().forEach(Workload::close);
     }
     checkLogs();
@@ -183,16 +194,27 @@ final class EpisodeRun {
     return failures.isEmpty();
   }
 
-  /** Waits for normal service before the first fault, as a baseline. */
+  /** Paces the workloads, and waits for normal service before the first fault, as a baseline. */
   private boolean isServed() throws InterruptedException {
+    stage.pace().measureOnce(this::steadyLatencyMillis);
     boolean isServed = awaitRecovery(System.nanoTime()).isPresent();
     if (!isServed) {
       broken.add(
           "a whole cluster serves as usual (G11): before this episode's first fault, writes kept taking over "
               + Meter.USUAL_MILLIS
-              + " ms; if the machine is overloaded, choose fewer --workloads, or lower rate and clientRate in a plan file");
+              + " ms; if the machine is overloaded, choose fewer --workloads, or a lower --pace");
     }
     return isServed;
+  }
+
+  private double steadyLatencyMillis() throws InterruptedException {
+    Thread.sleep(PACE_SETTLE_MILLIS);
+    long fromNanos = System.nanoTime();
+    Thread.sleep(PACE_TRIAL_MILLIS);
+    long toNanos = System.nanoTime();
+    // The trial's last records may still be acknowledged within the limit.
+    Thread.sleep(Meter.USUAL_MILLIS);
+    return steady.meter().latencyMillis(fromNanos, toNanos, RunPace.CARRIED_SHARE);
   }
 
   private void say(String line) {

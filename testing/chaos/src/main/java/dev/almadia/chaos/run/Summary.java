@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.run;
 
+import dev.almadia.chaos.workload.WorkloadPace;
 import java.util.List;
 import java.util.Locale;
 
@@ -27,13 +28,16 @@ public final class Summary {
         report.episodes().stream().flatMap(episode -> episode.cases().stream()).toList();
     return String.format(
         Locale.ROOT,
-        "%s: %s, %s, %,d operations in %.0f s; %s%s",
+        "%s: %s, %s, %,d operations in %.0f s; %s%s%s",
         report.isBroken() ? "BROKEN" : "all promises kept",
         counted(report.episodes().size(), "episode"),
         counted(cases.size(), "case"),
         report.operations(),
         report.seconds(),
         slowestRecovery(cases),
+        report.pacePercent() == 0 || report.pacePercent() == WorkloadPace.FULL_PERCENT
+            ? ""
+            : "; workloads ran at " + report.pacePercent() + " % of their rates",
         report.processors() == 0
             ? ""
             : "; brokers ran as on " + counted(report.processors(), "processor"));

@@ -59,7 +59,7 @@ final class CompactionWorkload implements Workload {
           "table-" + source.getPartition(),
           () -> {
             client.step();
-            ClientThreads.pause(1_000L * PARTITIONS / context.ratePerSecond());
+            context.pace().pause(1_000L * PARTITIONS / context.ratePerSecond());
           });
     }
   }

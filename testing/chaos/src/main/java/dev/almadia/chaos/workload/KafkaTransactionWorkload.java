@@ -88,7 +88,7 @@ final class KafkaTransactionWorkload implements Workload {
           producer.commitTransaction();
           commits.put(number, true);
         }
-        ClientThreads.pause(1_000L * PARTITIONS / context.ratePerSecond());
+        context.pace().pause(1_000L * PARTITIONS / context.ratePerSecond());
       }
     } catch (KafkaException e) {
       // A fault can make any call fail. A lasting failure also fails the last commit.

@@ -131,8 +131,9 @@ final class KafkaWorkload implements Workload {
                     check(error);
                   }
                 });
-        ClientThreads.pause(
-            random.nextLong(2 + 2_000L * PRODUCER_CODECS.size() / context.ratePerSecond()));
+        context
+            .pace()
+            .pause(random.nextLong(2 + 2_000L * PRODUCER_CODECS.size() / context.ratePerSecond()));
       }
     } catch (KafkaException e) {
       check(e);

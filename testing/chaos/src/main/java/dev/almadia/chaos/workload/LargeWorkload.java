@@ -90,7 +90,7 @@ final class LargeWorkload implements Workload {
         style.name(),
         () -> {
           long bytes = client.step();
-          ClientThreads.pause(isPaced ? bytes * 1_000 / bytesPerSecond : 0);
+          context.pace().pause(isPaced ? bytes * 1_000 / bytesPerSecond : 0);
         });
   }
 

@@ -139,15 +139,32 @@ public final class Meter implements SteadyWriters.Listener {
     return disturbed;
   }
 
+  /**
+   * The latency that a share of the records that were due within an interval did not exceed. A
+   * record without an acknowledgement counts as infinitely slow.
+   */
+  public synchronized double latencyMillis(long fromNanos, long toNanos, double share) {
+    int end = Math.min(slots.size(), numberOf(toNanos));
+    List<Slot> of = slots.subList(Math.min(end, numberOf(fromNanos)), end);
+    int[] micros = sortedMicros(of);
+    int needed = (int) Math.ceil(share * of.stream().mapToLong(slot -> slot.due).sum());
+    return needed == 0 || needed > micros.length
+        ? Double.POSITIVE_INFINITY
+        : micros[needed - 1] / 1_000.0;
+  }
+
+  private static int[] sortedMicros(List<Slot> of) {
+    return of.stream()
+        .flatMapToInt(slot -> Arrays.stream(slot.latenciesMicros, 0, slot.latencies))
+        .sorted()
+        .toArray();
+  }
+
   public synchronized List<Second> seconds() {
     List<Second> seconds = new ArrayList<>();
     for (int first = 0; first < slots.size(); first += SLOTS_OF_A_SECOND) {
       List<Slot> of = slots.subList(first, Math.min(slots.size(), first + SLOTS_OF_A_SECOND));
-      int[] micros =
-          of.stream()
-              .flatMapToInt(slot -> Arrays.stream(slot.latenciesMicros, 0, slot.latencies))
-              .sorted()
-              .toArray();
+      int[] micros = sortedMicros(of);
       seconds.add(
           new Second(
               first / SLOTS_OF_A_SECOND,

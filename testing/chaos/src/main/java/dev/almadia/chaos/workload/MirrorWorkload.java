@@ -101,7 +101,7 @@ final class MirrorWorkload implements Workload {
         "mirror-writer",
         () -> {
           write(partitions.get((int) (batches.get() % PARTITIONS)));
-          ClientThreads.pause(1_000L / context.ratePerSecond());
+          context.pace().pause(1_000L / context.ratePerSecond());
         });
     long[] endOffsets = new long[PARTITIONS];
     threads.repeat("mirror-watcher", () -> watch(endOffsets));

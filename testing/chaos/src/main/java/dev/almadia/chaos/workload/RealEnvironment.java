@@ -132,6 +132,11 @@ final class RealEnvironment implements ClientEnvironment {
   }
 
   @Override
+  public boolean skipsTurn() {
+    return context.pace().skipsTurn();
+  }
+
+  @Override
   public String prefix() {
     return context.prefix();
   }

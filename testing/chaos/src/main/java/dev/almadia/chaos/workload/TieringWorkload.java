@@ -120,7 +120,7 @@ final class TieringWorkload implements Workload {
         name,
         () -> {
           step.run();
-          ClientThreads.pause(4_000L / context.ratePerSecond());
+          context.pace().pause(4_000L / context.ratePerSecond());
         });
   }
 
@@ -140,7 +140,7 @@ final class TieringWorkload implements Workload {
       String why = e.reason().isEmpty() ? e.code().name() : e.reason();
       counts.merge("reads failed with " + why, 1L, Long::sum);
     }
-    ClientThreads.pause(READ_PAUSE_MILLIS);
+    context.pace().pause(READ_PAUSE_MILLIS);
   }
 
   @Override

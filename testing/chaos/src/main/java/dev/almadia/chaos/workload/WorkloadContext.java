@@ -21,7 +21,8 @@ import java.util.function.Supplier;
  * @param sourceCluster gives a second cluster that these brokers can reach
  * @param prefix starts the names of its topics and groups, to keep workloads apart
  * @param seed the source of all random choices
- * @param ratePerSecond operations that its clients begin in a second, while the cluster serves
+ * @param ratePerSecond operations that its clients begin in a second, at the full pace
+ * @param pace the share of that rate that applies now
  */
 public record WorkloadContext(
     SortedMap<Integer, String> addresses,
@@ -32,7 +33,8 @@ public record WorkloadContext(
     Supplier<SourceCluster> sourceCluster,
     String prefix,
     long seed,
-    int ratePerSecond) {
+    int ratePerSecond,
+    WorkloadPace pace) {
   public WorkloadContext {
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
     kafkaAddresses = List.copyOf(kafkaAddresses);
@@ -50,6 +52,7 @@ public record WorkloadContext(
         sourceCluster,
         prefix,
         seed,
-        ratePerSecond);
+        ratePerSecond,
+        pace);
   }
 }

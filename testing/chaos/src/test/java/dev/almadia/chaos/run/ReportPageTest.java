@@ -37,6 +37,7 @@ class ReportPageTest {
         72,
         3,
         16,
+        35,
         List.of(episode),
         Map.of("loss", "needs a network of its own"),
         List.of(),
@@ -49,6 +50,13 @@ class ReportPageTest {
     ChaosReport report = report(List.of()).withKept("kept");
     assertThat(ReportPage.of(report)).contains("brokers ran as on 16 processors");
     assertThat(report.toJson()).contains("\"processors\": 16");
+  }
+
+  @Test
+  void theReportNamesALoweredPace() {
+    ChaosReport report = report(List.of()).withKept("kept");
+    assertThat(ReportPage.of(report)).contains("workloads ran at 35 % of their rates");
+    assertThat(report.toJson()).contains("\"pacePercent\": 35");
   }
 
   @Test

@@ -39,6 +39,24 @@ class MeterTest {
   }
 
   @Test
+  void theLatencyOfAnIntervalCountsUnansweredRecordsAsTheSlowest() {
+    serve(0, 1_000, 900);
+    serve(1_000, 1_800, 5);
+    serve(1_800, 1_900, 70);
+    for (long due = 1_900; due < 2_000; due += 10) {
+      meter.due(due * MILLI);
+    }
+    assertThat(meter.latencyMillis(1_000 * MILLI, 2_000 * MILLI, 0.8)).isEqualTo(5);
+    assertThat(meter.latencyMillis(1_000 * MILLI, 2_000 * MILLI, 0.9)).isEqualTo(70);
+    assertThat(meter.latencyMillis(1_000 * MILLI, 2_000 * MILLI, 0.95)).isInfinite();
+  }
+
+  @Test
+  void anIntervalWithoutRecordsIsNotFast() {
+    assertThat(meter.latencyMillis(1_000 * MILLI, 2_000 * MILLI, 0.9)).isInfinite();
+  }
+
+  @Test
   void eachSecondTellsWhatWasDueInItAndWhatCame() {
     serve(0, 1_000, 1_200);
     serve(1_000, 2_000, 10);

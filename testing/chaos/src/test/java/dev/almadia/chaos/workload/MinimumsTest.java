@@ -78,6 +78,7 @@ class MinimumsTest {
         },
         "",
         1,
-        1);
+        1,
+        new WorkloadPace());
   }
 }

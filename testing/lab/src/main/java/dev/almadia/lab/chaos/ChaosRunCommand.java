@@ -16,6 +16,7 @@ import dev.almadia.chaos.site.SiteException;
 import dev.almadia.chaos.site.SiteSpec;
 import dev.almadia.chaos.site.Sites;
 import dev.almadia.chaos.workload.WorkloadKind;
+import dev.almadia.chaos.workload.WorkloadPace;
 import dev.almadia.chaos.workload.Workloads;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ConsoleCommand;
@@ -117,6 +118,14 @@ final class ChaosRunCommand extends ConsoleCommand {
               + " (default 0: this machine's threads, and the serial collector)")
   private int processors;
 
+  @Option(
+      names = "--pace",
+      paramLabel = "PERCENT",
+      description =
+          "Run the workloads at this share of their rates"
+              + " (default 0: as much as the cluster carries before the first fault)")
+  private int pacePercent;
+
   @Option(names = "--keep", description = "Keep logs and data even if the run passes")
   private boolean keep;
 
@@ -139,6 +148,9 @@ final class ChaosRunCommand extends ConsoleCommand {
   public Integer call() throws IOException, InterruptedException {
     if (processors < 0 || processors > PROCESSORS_MAX) {
       throw CliException.usage("processors must be from 0 to " + PROCESSORS_MAX);
+    }
+    if (pacePercent < 0 || pacePercent > WorkloadPace.FULL_PERCENT) {
+      throw CliException.usage("pace must be from 0 to " + WorkloadPace.FULL_PERCENT);
     }
     ChaosPlan plan = plan();
     long drawn = seed == null ? ThreadLocalRandom.current().nextLong(1L << 31) : seed;
@@ -178,6 +190,7 @@ final class ChaosRunCommand extends ConsoleCommand {
             again(plan, drawn),
             VersionCommand.version(),
             processors,
+            pacePercent,
             keepGoing);
     List<String> command = new ArrayList<>(BrokerCommandLine.get(processors));
     order.brokerSettings().forEach(setting -> command.addAll(List.of("--set", setting)));
@@ -287,6 +300,9 @@ final class ChaosRunCommand extends ConsoleCommand {
     }
     if (processors > 0) {
       command.append(" --processors ").append(processors);
+    }
+    if (pacePercent > 0) {
+      command.append(" --pace ").append(pacePercent);
     }
     return command.append(secure ? " --secure" : "").toString();
   }

@@ -90,6 +90,19 @@ public final class Caller {
     return world;
   }
 
+  /** Runs a client's next operation after a pause, which repeats while the client skips turns. */
+  public void afterPause(long millis, Runnable operation) {
+    process.afterMillis(
+        millis,
+        () -> {
+          if (world.environment().skipsTurn()) {
+            afterPause(millis, operation);
+          } else {
+            operation.run();
+          }
+        });
+  }
+
   /** Unary calls are not sent while this holds. */
   void holdWhile(BooleanSupplier holds) {
     isHeld = holds;

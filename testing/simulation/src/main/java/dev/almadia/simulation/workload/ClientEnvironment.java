@@ -41,6 +41,14 @@ public interface ClientEnvironment {
   /** How long a call may outlive its deadline, to allow for a slow machine. */
   long lateMillisMax();
 
+  /**
+   * Whether a client repeats its pause instead of beginning its next operation. A run on real
+   * brokers lowers its load in this way.
+   */
+  default boolean skipsTurn() {
+    return false;
+  }
+
   /** The names of all topics and groups begin with it. */
   String prefix();
 

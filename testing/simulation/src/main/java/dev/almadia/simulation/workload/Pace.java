@@ -19,7 +19,7 @@ public final class Pace {
   }
 
   public void start() {
-    caller.process().afterMillis(caller.random().between(1L, 2 * pauseMillis), this::turn);
+    caller.afterPause(caller.random().between(1L, 2 * pauseMillis), this::turn);
   }
 
   private void turn() {

@@ -102,12 +102,16 @@ final class QueueWorker {
           isDraining = answer.getEmptyReason() == QueueEmptyReason.QUEUE_EMPTY_REASON_LAST_DELIVERY;
           checkLastDeliveries(answer.getRecordsList(), isBusy);
           received(begun, answer.getRecordsList());
-          within(world.clients.isStopping() ? 20 : PAUSE_MILLIS_MAX, this::receive);
+          receiveWithin(world.clients.isStopping() ? 20 : PAUSE_MILLIS_MAX);
         },
         problem -> {
           begun.complete(call -> call);
-          within(PAUSE_MILLIS_MAX, this::receive);
+          receiveWithin(PAUSE_MILLIS_MAX);
         });
+  }
+
+  private void receiveWithin(long millisMax) {
+    caller.afterPause(random.between(1, millisMax), unlessOver(this::receive));
   }
 
   private void checkLastDeliveries(List<LeasedRecord> records, boolean isBusy) {
@@ -378,14 +382,14 @@ final class QueueWorker {
   }
 
   private void within(long millisMax, Runnable step) {
-    caller
-        .process()
-        .afterMillis(
-            random.between(1, millisMax),
-            () -> {
-              if (!isOver.getAsBoolean()) {
-                step.run();
-              }
-            });
+    caller.process().afterMillis(random.between(1, millisMax), unlessOver(step));
+  }
+
+  private Runnable unlessOver(Runnable step) {
+    return () -> {
+      if (!isOver.getAsBoolean()) {
+        step.run();
+      }
+    };
   }
 }

@@ -87,7 +87,7 @@ public final class SubscribeClient implements WorkloadClient, SubscribeCall.List
 
   private void openLater() {
     if (!caller.world().isStopping()) {
-      caller.process().afterMillis(caller.random().between(1, REOPEN_MILLIS_MAX), this::open);
+      caller.afterPause(caller.random().between(1, REOPEN_MILLIS_MAX), this::open);
     }
   }
 

@@ -58,7 +58,7 @@ final class SchemaChanger {
 
   void goOn() {
     isBusy = false;
-    caller.process().afterMillis(random.between(1L, 2 * pauseMillis), this::step);
+    caller.afterPause(random.between(1L, 2 * pauseMillis), this::step);
   }
 
   private void step() {

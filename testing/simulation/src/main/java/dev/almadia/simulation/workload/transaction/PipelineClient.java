@@ -60,7 +60,7 @@ final class PipelineClient {
   void next() {
     if (!caller.world().isStopping()) {
       identities += random.chance(0.2) ? 1 : 0;
-      caller.later(random.between(1, pauseMillis), () -> new Session().open());
+      caller.afterPause(random.between(1, pauseMillis), () -> new Session().open());
     }
   }
 

@@ -109,6 +109,17 @@ final class TransactionCaller {
             });
   }
 
+  /** As {@link #later}, for the pause between two transactions. See {@link Caller#afterPause}. */
+  void afterPause(long millis, Runnable operation) {
+    shared.underWay++;
+    caller.afterPause(
+        millis,
+        () -> {
+          shared.underWay--;
+          operation.run();
+        });
+  }
+
   <Q, R> void call(
       MethodDescriptor<Q, R> method, Q request, Consumer<R> got, Consumer<CallError> failed) {
     int broker = shared.healthy.isEmpty() ? caller.broker() : random().pick(shared.healthy);

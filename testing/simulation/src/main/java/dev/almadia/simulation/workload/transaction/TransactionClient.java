@@ -63,7 +63,7 @@ final class TransactionClient {
   /** Starts the next transaction after a pause. */
   void next() {
     if (!caller.world().isStopping()) {
-      caller.later(random.between(1, 2 * pauseMillis), this::run);
+      caller.afterPause(random.between(1, 2 * pauseMillis), this::run);
     }
   }
 
