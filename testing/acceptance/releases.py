@@ -37,7 +37,9 @@ def read_release(path: pathlib.Path) -> Release:
     return Release(path.parent.name, fields["commit"], fields["featureLevel"], fields["newestFormat"])
 
 
-RELEASES = {release.version: release for release in map(read_release, sorted(TOP.glob("testing/compat/*/release.json")))}
+# The oldest comes first.
+RELEASES = {release.version: release for release in sorted(map(read_release, TOP.glob("testing/compat/*/release.json")),
+                                                           key=lambda release: [*map(int, release.version.split("."))])}
 
 
 def from_each_release(scenario: Callable[[Cluster, argparse.Namespace, Release], str], place: Cluster, args: argparse.Namespace) -> str:

@@ -3,23 +3,26 @@
 """Data directories of the releases, and whether today's brokers read them whole.
 
   ALMADIA=/path/to/released/almadia testing/compat/data.py make VERSION    writes VERSION/data-*.tar.xz; `record` calls it
-  testing/compat/data.py check [VERSION]                                   opens copies with today's version; compares and compacts all
-  DAYS_AHEAD=400 testing/compat/data.py check                              the same with the brokers' clocks ahead; needs libfaketime
+  testing/compat/data.py check [VERSION]                                   has today's version compare, write, restore and compact copies
+  testing/compat/data.py check --quick                                     restores and compacts only those of the newest release
+  DAYS_AHEAD=400 testing/compat/data.py check                              checks with the brokers' clocks ahead; needs libfaketime
 
 An archive holds the directories of brokers that were ended by kill -9. Its `expected.json` has what the release itself showed when it
 started from them: records, topics, producers, groups, queues, schemas, mirrors, keys, users, roles and quotas.
 It needs kcat, and `make` also needs Python's confluent_kafka.
 """
 
+import functools
 import json
 import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import traceback
 import urllib.parse
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "acceptance"))
 
@@ -67,7 +70,7 @@ def start_and_look(cluster: StoredCluster, held: dict[str, Any]) -> dict[str, An
     return cluster.contents(held)
 
 
-def make_archive(archive: pathlib.Path, kind: Kind, directory: pathlib.Path) -> str:
+def make_archive(archive: pathlib.Path, directory: pathlib.Path, kind: Kind) -> str:
     cluster, packed = StoredCluster(directory, kind), directory / "packed"
     try:
         cluster.launch()
@@ -125,7 +128,8 @@ def demand_compactable(cluster: StoredCluster) -> int:
     return removed
 
 
-def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
+def check_archive(archive: pathlib.Path, directory: pathlib.Path, is_full: bool) -> str:
+    """Only a full check restores from the bucket, finishes the upgrade and compacts."""
     subprocess.run(["tar", "-C", str(directory), "-xJf", str(archive)], check=True)
     expected = json.loads((directory / "expected.json").read_text(encoding="utf-8"))
     kind, held = Kind(**expected.pop("kind", KIND_OF_FIRST_RELEASE._asdict())), expected.pop("held", {})
@@ -134,14 +138,15 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
         del pending["records"][0]["timestamp"]
     release, cluster = RELEASES[archive.parent.name], StoredCluster(directory, kind)
     cluster.demand_kind()
-    if kind.has_segments:
+    if restores := is_full and kind.has_segments:
         copy_backup(cluster)
     with cluster:
         found = start_and_look(cluster, held)
         demand(not (wrong := list(differences(expected, found, ""))), f"{len(wrong)} differences: {'; '.join(wrong[:5])}")
         demand(all(found[part].keys() == expected[part].keys() for part in ("topics", "groups")), "there is more than was stored")
-        if kind.has_segments:
+        if restores:
             demand_restorable(cluster, found)
+        if kind.has_segments:
             demand_queues_work(cluster, held["lease"])
         if "documents" in held:
             demand_schemas_work(cluster, found, held)
@@ -149,7 +154,8 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
             # The source was down so far, so all that the mirror has shown came from the archive.
             with cluster.running_source() as source:
                 demand_mirror_works(cluster, source)
-                demand_cluster_restorable(source, found)
+                if restores:
+                    demand_cluster_restorable(source, found)
         written = {name: cluster.topic(cluster.api().call("TopicService/GetTopic", topic=name)["topic"])
                    for name in (*found.get("decoded", ()), *found.get("mirrored", ()))}
         demand_writable_and_equal(cluster, expected["topics"] | written)
@@ -160,37 +166,49 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path) -> str:
             demand(growth == "FEATURE_NOT_ENABLED", f"a growth at feature level 0: {growth or 'accepted'}")
         cluster.stop()
         demand(max(cluster.formats()) <= release.newest_format, f"the release cannot open the directories again: {cluster.formats()}")
-        cluster.launch()
-        removed = demand_compactable(cluster)
+        ending = "not restored or compacted"
+        if is_full:
+            cluster.launch()
+            ending = f"compaction removed {demand_compactable(cluster)}"
     count = sum(len(topic["records"]) for topic in expected["topics"].values())
     formats = " and ".join(map(str, sorted(kind.formats)))
     return (f"format {formats}: {count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups "
-            f"are as stored; compaction removed {removed}")
+            f"are as stored; {ending}")
 
 
-def passes(archive: pathlib.Path, kind: Kind | None = None) -> bool:
-    """Makes the archive if a kind is given, and else checks it. The directory with the brokers' logs stays after a failure."""
+def passes(archive: pathlib.Path, work: Callable[[pathlib.Path, pathlib.Path], str]) -> bool:
+    """Makes or checks the archive in a new directory. The directory with the brokers' logs stays after a failure."""
     name, directory = archive.relative_to(TOP), pathlib.Path(tempfile.mkdtemp(prefix="almadia-released-"))
+    start = time.monotonic()
     try:
-        print(f"{name}: ok: {make_archive(archive, kind, directory) if kind else check_archive(archive, directory)}", flush=True)
+        result = work(archive, directory)
+        print(f"{name}: ok in {time.monotonic() - start:.0f} s: {result}", flush=True)
     except (Failed, subprocess.SubprocessError, OSError, KeyError, ValueError) as problem:
         traceback.print_tb(problem.__traceback__)
-        print(f"{name}: FAILED: {repr(problem)[:2000]}\n  logs: {directory}", flush=True)
+        print(f"{name}: FAILED after {time.monotonic() - start:.0f} s: {repr(problem)[:2000]}\n  logs: {directory}", flush=True)
         return False
     shutil.rmtree(directory)
     return True
+
+
+def check(versions: list[str], in_full: list[str]) -> list[bool]:
+    archives = {version: sorted(TOP.glob(f"testing/compat/{version}/data-*.tar.xz")) for version in versions}
+    if not all(archives.values()):
+        sys.exit("released data: FAILED: a release has no archive")
+    return [passes(archive, functools.partial(check_archive, is_full=version in in_full))
+            for version, some in archives.items() for archive in some]
 
 
 def main() -> None:
     use_quick_compiler()
     match sys.argv[1:]:
         case ["make", version]:
-            results = [passes(TOP / "testing/compat" / version / f"data-{name}.tar.xz", kind) for name, kind in KINDS.items()]
+            results = [passes(TOP / "testing/compat" / version / f"data-{name}.tar.xz", functools.partial(make_archive, kind=kind))
+                       for name, kind in KINDS.items()]
+        case ["check", "--quick"]:
+            results = check([*RELEASES], in_full=[*RELEASES][-1:])
         case ["check", *versions] if set(versions) <= RELEASES.keys():
-            archives = [sorted(TOP.glob(f"testing/compat/{version}/data-*.tar.xz")) for version in versions or RELEASES]
-            if not all(archives):
-                sys.exit("released data: FAILED: a release has no archive")
-            results = [passes(archive) for some in archives for archive in some]
+            results = check(versions or [*RELEASES], in_full=[*RELEASES])
         case _:
             sys.exit(__doc__)
     if not all(results):
