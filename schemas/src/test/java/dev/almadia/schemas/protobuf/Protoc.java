@@ -14,7 +14,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /** The compiler that the module proto has fetched into Maven's repository. */
 final class Protoc {
@@ -28,11 +27,15 @@ final class Protoc {
         Path.of(Message.class.getProtectionDomain().getCodeSource().getLocation().toURI())
             .getParent();
     Path fetched = version.getParent().resolveSibling("protoc").resolve(version.getFileName());
-    try (Stream<Path> files = Files.list(fetched)) {
-      Path found = files.filter(file -> file.toString().endsWith(".exe")).findFirst().orElseThrow();
-      program = Files.copy(found, folder.resolve("protoc.exe"));
-    }
+    Path found = fetched.resolve("protoc-" + version.getFileName() + "-" + platform() + ".exe");
+    program = Files.copy(found, folder.resolve("protoc.exe"));
     assertThat(program.toFile().setExecutable(true)).isTrue();
+  }
+
+  /** A repository that containers share may also have the compilers of other platforms. */
+  private static String platform() {
+    String system = System.getProperty("os.name").startsWith("Mac") ? "osx" : "linux";
+    return system + (System.getProperty("os.arch").equals("aarch64") ? "-aarch_64" : "-x86_64");
   }
 
   /** Compiles files by name, and returns them and their imports, each after what it imports. */
