@@ -23,7 +23,8 @@ from source_tree import PASSED, read_tree
 LOGS = pathlib.Path("target/long-run")
 PROGRESS = LOGS / "progress.json"
 LOCK = LOGS / "lock"
-PART_SECONDS_MAX = 25 * 60
+# The limit ends a part that hangs. The chaos plan ci needs half an hour on two cores.
+PART_SECONDS_MAX = 40 * 60
 # What --oldest expects of a part that has never passed.
 UNMEASURED_SECONDS = 10 * 60
 NAMED_FILES_MAX = 3
