@@ -182,7 +182,8 @@ final class AssignmentPlan {
         readers.stream()
             .filter(position -> zoneOf(members.get(position)).equals(key.zone()))
             .toList(),
-        open.stream().map(Open::holder).toList());
+        open.stream().map(Open::holder).toList(),
+        open.stream().map(one -> one.topic().topic().topicId()).toList());
   }
 
   private static String zoneOf(MemberRecord member) {

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -44,18 +45,9 @@ class AssignorTest {
   }
 
   @Test
-  void whoComesGetsPartitionsFromAllOverWhatOthersHave() {
-    List<Integer> held = Collections.nCopies(100, 0);
-
-    int[] chosen = assign(2, all(2, held));
-
-    assertThat(counts(2, Arrays.copyOf(chosen, 50))).containsExactly(25, 25);
-  }
-
-  @Test
   void handsOnOverAThirdMemberIfOneCannotReadWhatAnotherHas() {
-    Pool left = new Pool(List.of(0, 1), List.of(), Collections.nCopies(4, 0));
-    Pool right = new Pool(List.of(1, 2), List.of(), Collections.nCopies(2, 1));
+    Pool left = ofOneTopic(List.of(0, 1), List.of(), Collections.nCopies(4, 0));
+    Pool right = ofOneTopic(List.of(1, 2), List.of(), Collections.nCopies(2, 1));
 
     List<int[]> chosen = Assignor.assign(3, List.of(left, right));
 
@@ -65,8 +57,8 @@ class AssignorTest {
 
   @Test
   void prefersTheZoneOfTheLeaderWhenAPartitionGetsANewMember() {
-    Pool east = new Pool(List.of(0, 1), List.of(0), free(2));
-    Pool west = new Pool(List.of(0, 1), List.of(1), free(2));
+    Pool east = ofOneTopic(List.of(0, 1), List.of(0), free(2));
+    Pool west = ofOneTopic(List.of(0, 1), List.of(1), free(2));
 
     List<int[]> chosen = Assignor.assign(2, List.of(west, east));
 
@@ -76,8 +68,8 @@ class AssignorTest {
 
   @Test
   void movesNothingForTheZoneAlone() {
-    Pool east = new Pool(List.of(0, 1), List.of(0), List.of(1, 1));
-    Pool west = new Pool(List.of(0, 1), List.of(1), List.of(0, 0));
+    Pool east = ofOneTopic(List.of(0, 1), List.of(0), List.of(1, 1));
+    Pool west = ofOneTopic(List.of(0, 1), List.of(1), List.of(0, 0));
 
     List<int[]> chosen = Assignor.assign(2, List.of(west, east));
 
@@ -87,7 +79,8 @@ class AssignorTest {
 
   @Test
   void whatNobodyReadsIsNobodys() {
-    assertThat(assign(2, new Pool(List.of(), List.of(), List.of(0, NOBODY)))).containsOnly(NOBODY);
+    assertThat(assign(2, ofOneTopic(List.of(), List.of(), List.of(0, NOBODY))))
+        .containsOnly(NOBODY);
   }
 
   @Test
@@ -117,7 +110,7 @@ class AssignorTest {
     List<Integer> local = readers.stream().filter(i -> random.nextBoolean()).toList();
     List<Integer> holders =
         random.ints(random.nextInt(partitionsMax + 1), NOBODY, members).boxed().toList();
-    return new Pool(readers, local, holders);
+    return ofOneTopic(readers, local, holders);
   }
 
   /**
@@ -181,7 +174,7 @@ class AssignorTest {
   }
 
   private static Pool all(int members, List<Integer> holders) {
-    return new Pool(IntStream.range(0, members).boxed().toList(), List.of(), holders);
+    return ofOneTopic(IntStream.range(0, members).boxed().toList(), List.of(), holders);
   }
 
   private static List<Integer> free(int partitions) {
@@ -205,5 +198,63 @@ class AssignorTest {
     return IntStream.range(0, chosen.length)
         .filter(i -> held.get(i) != NOBODY && held.get(i) != chosen[i])
         .count();
+  }
+
+  private static Pool ofOneTopic(
+      List<Integer> readers, List<Integer> local, List<Integer> holders) {
+    return new Pool(readers, local, holders, Collections.nCopies(holders.size(), 1L));
+  }
+
+  private static Pool ofTopics(int members, List<Integer> holders, List<Long> topics) {
+    return new Pool(IntStream.range(0, members).boxed().toList(), List.of(), holders, topics);
+  }
+
+  @Test
+  void aTopicThatOneMemberHasAloneIsSpreadBySwaps() {
+    int[] chosen = assign(2, ofTopics(2, List.of(0, 0, 1, 1), List.of(1L, 1L, 2L, 2L)));
+
+    assertThat(counts(2, Arrays.copyOf(chosen, 2))).containsOnly(1);
+    assertThat(counts(2, chosen)).containsOnly(2);
+  }
+
+  @Test
+  void eachTopicStaysSpreadWhileMembersComeAndGoAndFewPartitionsMoveForIt() {
+    Random random = new Random(11);
+    long needed = 0;
+    long made = 0;
+    for (int round = 0; round < 200; round++) {
+      List<Long> topics = new ArrayList<>();
+      for (long topic = random.nextInt(8); topic >= 0; topic--) {
+        topics.addAll(Collections.nCopies(1 + random.nextInt(20), topic));
+      }
+      List<Integer> held = free(topics.size());
+      int members = 1 + random.nextInt(8);
+      for (int change = 0; change < 10; change++) {
+        int[] chosen = assign(members, ofTopics(members, held, topics));
+        assertSpread(members, chosen, topics);
+        needed += moves(held, assign(members, all(members, held)));
+        made += moves(held, chosen);
+        held = Arrays.stream(chosen).boxed().toList();
+        assertThat(assign(members, ofTopics(members, held, topics))).isEqualTo(chosen);
+        if (members > 1 && random.nextBoolean()) {
+          int gone = random.nextInt(members--);
+          held = held.stream().map(m -> m == gone ? NOBODY : m > gone ? m - 1 : m).toList();
+        } else {
+          members++;
+        }
+      }
+    }
+    assertThat(made).as("beside the fewest that balance the totals").isLessThan(needed * 5 / 4);
+  }
+
+  private static void assertSpread(int members, int[] chosen, List<Long> topics) {
+    List<int[]> parts = new ArrayList<>(List.of(chosen));
+    for (long topic : new TreeSet<>(topics)) {
+      parts.add(Arrays.copyOfRange(chosen, topics.indexOf(topic), topics.lastIndexOf(topic) + 1));
+    }
+    for (int[] part : parts) {
+      var counts = Arrays.stream(counts(members, part)).summaryStatistics();
+      assertThat(counts.getMax() - counts.getMin()).isLessThanOrEqualTo(1);
+    }
   }
 }
