@@ -25,6 +25,8 @@ NEEDS_LEVEL: dict[int, tuple[str, dict[str, object]]] = {
     3: ("ClusterService/RestorePartition", {"topic": "absent", "validateOnly": True}),
     4: ("ClusterService/GiveUpBatches", {"topic": "absent", "validateOnly": True}),
 }
+# No unary call needs these levels. Each has a feature that GetServerInfo lists from then on.
+LISTED_AT_LEVEL = {5: "give-backs"}
 # Nothing is lost here, so these calls can only get past the check of the level.
 REFUSALS_AT_LEVEL = {"ClusterService/RestorePartition": "TOPIC_NOT_FOUND", "ClusterService/GiveUpBatches": "TOPIC_NOT_FOUND"}
 TRANSACTIONS_LEVEL = 1
@@ -130,18 +132,26 @@ def finish(cluster: Cluster, release: Release) -> bool:
     """
     status = JsonApi(cluster).call("ClusterService/GetUpgrade")
     demand(status.get("featureLevel", 0) == release.feature_level, f"the level has changed before the end of the upgrade: {status}")
-    new_calls = [NEEDS_LEVEL[level + 1] for level in range(release.feature_level, status["availableLevel"])]
+    new_levels = range(release.feature_level + 1, status["availableLevel"] + 1)
+    new_calls = [NEEDS_LEVEL[level] for level in new_levels if level not in LISTED_AT_LEVEL]
+    new_features = [LISTED_AT_LEVEL[level] for level in new_levels if level in LISTED_AT_LEVEL]
+
+    def listings() -> list[bool]:
+        return [name in JsonApi(cluster, broker).call("ClusterService/GetServerInfo")["features"]
+                for broker in cluster.ids for name in new_features]
 
     def refusals() -> set[str]:
         found = {(method, JsonApi(cluster, broker).refusal(method, **fields)) for broker in cluster.ids for method, fields in new_calls}
         return {"" if reason == REFUSALS_AT_LEVEL.get(method) else reason for method, reason in found}
 
     demand((before := refusals()) <= {"FEATURE_NOT_ENABLED"}, f"new features before the end of the upgrade: {before}")
+    demand(not any(listings()), f"a broker lists {new_features} before the end of the upgrade")
     cluster.cli("cluster", "upgrade", "finish", "--yes")
     demand((after := refusals()) <= {""}, f"new features after the upgrade: {after}")
+    wait_until(lambda: all(listings()), f"all brokers list {new_features}")
     level = JsonApi(cluster).call("ClusterService/GetUpgrade")["featureLevel"]
-    demand(level == max(NEEDS_LEVEL), f"the upgrade has ended at feature level {level}")
-    return bool(new_calls)
+    demand(level == max(*NEEDS_LEVEL, *LISTED_AT_LEVEL), f"the upgrade has ended at feature level {level}")
+    return bool(new_levels)
 
 
 def demand_released_client_reads(cluster: Cluster, released: str, committed: list[str]) -> None:

@@ -50,18 +50,20 @@ class ConsumeAssigned(_message.Message):
     def __init__(self, partition_session_id: _Optional[int] = ..., source: _Optional[_Union[_record_pb2.TopicPartition, _Mapping]] = ..., start_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., resumed: bool = ...) -> None: ...
 
 class ConsumeCommit(_message.Message):
-    __slots__ = ["commit_id", "offsets", "receipts", "record_count", "transaction"]
+    __slots__ = ["commit_id", "gives_back", "offsets", "receipts", "record_count", "transaction"]
     COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    GIVES_BACK_FIELD_NUMBER: _ClassVar[int]
     OFFSETS_FIELD_NUMBER: _ClassVar[int]
     RECEIPTS_FIELD_NUMBER: _ClassVar[int]
     RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
     commit_id: int
+    gives_back: bool
     offsets: _containers.RepeatedCompositeFieldContainer[SessionOffset]
     receipts: _containers.RepeatedScalarFieldContainer[bytes]
     record_count: int
     transaction: bytes
-    def __init__(self, commit_id: _Optional[int] = ..., offsets: _Optional[_Iterable[_Union[SessionOffset, _Mapping]]] = ..., transaction: _Optional[bytes] = ..., receipts: _Optional[_Iterable[bytes]] = ..., record_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, commit_id: _Optional[int] = ..., offsets: _Optional[_Iterable[_Union[SessionOffset, _Mapping]]] = ..., transaction: _Optional[bytes] = ..., receipts: _Optional[_Iterable[bytes]] = ..., record_count: _Optional[int] = ..., gives_back: bool = ...) -> None: ...
 
 class ConsumeCommitted(_message.Message):
     __slots__ = ["commit_id", "failure", "next_transaction", "pending", "records", "results"]
@@ -99,12 +101,18 @@ class ConsumeDataLoss(_message.Message):
     to_offset: int
     def __init__(self, partition_session_id: _Optional[int] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ...) -> None: ...
 
+class ConsumeHeartbeat(_message.Message):
+    __slots__ = ["stalled"]
+    STALLED_FIELD_NUMBER: _ClassVar[int]
+    stalled: bool
+    def __init__(self, stalled: bool = ...) -> None: ...
+
 class ConsumeLeave(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...
 
 class ConsumeOpen(_message.Message):
-    __slots__ = ["accept_codecs", "delivery", "filter", "group", "initial_position", "member_id", "member_name", "on_data_loss", "progress_interval_ms", "resume_window_ms", "revoke_timeout_ms", "stall_limit_ms", "topic_glob", "topics", "zone"]
+    __slots__ = ["accept_codecs", "delivery", "filter", "group", "initial_position", "member_id", "member_name", "on_data_loss", "partition_credit_bytes", "progress_interval_ms", "resume_window_ms", "revoke_timeout_ms", "session_timeout_ms", "stall_limit_ms", "topic_glob", "topics", "zone"]
     ACCEPT_CODECS_FIELD_NUMBER: _ClassVar[int]
     DELIVERY_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
@@ -113,9 +121,11 @@ class ConsumeOpen(_message.Message):
     MEMBER_ID_FIELD_NUMBER: _ClassVar[int]
     MEMBER_NAME_FIELD_NUMBER: _ClassVar[int]
     ON_DATA_LOSS_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_CREDIT_BYTES_FIELD_NUMBER: _ClassVar[int]
     PROGRESS_INTERVAL_MS_FIELD_NUMBER: _ClassVar[int]
     RESUME_WINDOW_MS_FIELD_NUMBER: _ClassVar[int]
     REVOKE_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    SESSION_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     STALL_LIMIT_MS_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_GLOB_FIELD_NUMBER: _ClassVar[int]
@@ -128,28 +138,34 @@ class ConsumeOpen(_message.Message):
     member_id: str
     member_name: str
     on_data_loss: _record_pb2.OnDataLoss
+    partition_credit_bytes: int
     progress_interval_ms: int
     resume_window_ms: int
     revoke_timeout_ms: int
+    session_timeout_ms: int
     stall_limit_ms: int
     topic_glob: str
     topics: _containers.RepeatedScalarFieldContainer[str]
     zone: str
-    def __init__(self, group: _Optional[str] = ..., member_id: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., topic_glob: _Optional[str] = ..., initial_position: _Optional[_Union[_record_pb2.Position, _Mapping]] = ..., delivery: _Optional[_Union[DeliveryMode, str]] = ..., resume_window_ms: _Optional[int] = ..., revoke_timeout_ms: _Optional[int] = ..., on_data_loss: _Optional[_Union[_record_pb2.OnDataLoss, str]] = ..., zone: _Optional[str] = ..., accept_codecs: _Optional[_Iterable[_Union[_record_pb2.Codec, str]]] = ..., stall_limit_ms: _Optional[int] = ..., progress_interval_ms: _Optional[int] = ..., member_name: _Optional[str] = ..., filter: _Optional[_Union[_record_pb2.Filter, _Mapping]] = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., member_id: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., topic_glob: _Optional[str] = ..., initial_position: _Optional[_Union[_record_pb2.Position, _Mapping]] = ..., delivery: _Optional[_Union[DeliveryMode, str]] = ..., resume_window_ms: _Optional[int] = ..., revoke_timeout_ms: _Optional[int] = ..., on_data_loss: _Optional[_Union[_record_pb2.OnDataLoss, str]] = ..., zone: _Optional[str] = ..., accept_codecs: _Optional[_Iterable[_Union[_record_pb2.Codec, str]]] = ..., stall_limit_ms: _Optional[int] = ..., progress_interval_ms: _Optional[int] = ..., member_name: _Optional[str] = ..., filter: _Optional[_Union[_record_pb2.Filter, _Mapping]] = ..., session_timeout_ms: _Optional[int] = ..., partition_credit_bytes: _Optional[int] = ...) -> None: ...
 
 class ConsumeOpened(_message.Message):
-    __slots__ = ["member_epoch", "member_id", "missing_topics", "resume_window_ms", "transaction"]
+    __slots__ = ["member_epoch", "member_id", "missing_topics", "partition_credit_bytes", "resume_window_ms", "session_timeout_ms", "transaction"]
     MEMBER_EPOCH_FIELD_NUMBER: _ClassVar[int]
     MEMBER_ID_FIELD_NUMBER: _ClassVar[int]
     MISSING_TOPICS_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_CREDIT_BYTES_FIELD_NUMBER: _ClassVar[int]
     RESUME_WINDOW_MS_FIELD_NUMBER: _ClassVar[int]
+    SESSION_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
     member_epoch: int
     member_id: str
     missing_topics: _containers.RepeatedScalarFieldContainer[str]
+    partition_credit_bytes: int
     resume_window_ms: int
+    session_timeout_ms: int
     transaction: bytes
-    def __init__(self, member_id: _Optional[str] = ..., member_epoch: _Optional[int] = ..., resume_window_ms: _Optional[int] = ..., transaction: _Optional[bytes] = ..., missing_topics: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, member_id: _Optional[str] = ..., member_epoch: _Optional[int] = ..., resume_window_ms: _Optional[int] = ..., transaction: _Optional[bytes] = ..., missing_topics: _Optional[_Iterable[str]] = ..., session_timeout_ms: _Optional[int] = ..., partition_credit_bytes: _Optional[int] = ...) -> None: ...
 
 class ConsumePartitionError(_message.Message):
     __slots__ = ["failure", "partition_session_id"]
@@ -200,9 +216,10 @@ class ConsumeRecords(_message.Message):
     def __init__(self, partition_session_id: _Optional[int] = ..., batches: _Optional[_Iterable[_Union[_record_pb2.StoredBatch, _Mapping]]] = ..., next_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., charged_records: _Optional[int] = ..., charged_bytes: _Optional[int] = ..., compacted_before: _Optional[int] = ..., deletes_removed_before: _Optional[int] = ..., log_start_offset: _Optional[int] = ...) -> None: ...
 
 class ConsumeRequest(_message.Message):
-    __slots__ = ["commit", "credit", "leave", "open", "pause", "resume", "revoke_done", "seek"]
+    __slots__ = ["commit", "credit", "heartbeat", "leave", "open", "pause", "resume", "revoke_done", "seek"]
     COMMIT_FIELD_NUMBER: _ClassVar[int]
     CREDIT_FIELD_NUMBER: _ClassVar[int]
+    HEARTBEAT_FIELD_NUMBER: _ClassVar[int]
     LEAVE_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     PAUSE_FIELD_NUMBER: _ClassVar[int]
@@ -211,13 +228,14 @@ class ConsumeRequest(_message.Message):
     SEEK_FIELD_NUMBER: _ClassVar[int]
     commit: ConsumeCommit
     credit: ConsumeCredit
+    heartbeat: ConsumeHeartbeat
     leave: ConsumeLeave
     open: ConsumeOpen
     pause: ConsumePause
     resume: ConsumeResume
     revoke_done: ConsumeRevokeDone
     seek: ConsumeSeek
-    def __init__(self, open: _Optional[_Union[ConsumeOpen, _Mapping]] = ..., credit: _Optional[_Union[ConsumeCredit, _Mapping]] = ..., commit: _Optional[_Union[ConsumeCommit, _Mapping]] = ..., revoke_done: _Optional[_Union[ConsumeRevokeDone, _Mapping]] = ..., pause: _Optional[_Union[ConsumePause, _Mapping]] = ..., resume: _Optional[_Union[ConsumeResume, _Mapping]] = ..., seek: _Optional[_Union[ConsumeSeek, _Mapping]] = ..., leave: _Optional[_Union[ConsumeLeave, _Mapping]] = ...) -> None: ...
+    def __init__(self, open: _Optional[_Union[ConsumeOpen, _Mapping]] = ..., credit: _Optional[_Union[ConsumeCredit, _Mapping]] = ..., commit: _Optional[_Union[ConsumeCommit, _Mapping]] = ..., revoke_done: _Optional[_Union[ConsumeRevokeDone, _Mapping]] = ..., pause: _Optional[_Union[ConsumePause, _Mapping]] = ..., resume: _Optional[_Union[ConsumeResume, _Mapping]] = ..., seek: _Optional[_Union[ConsumeSeek, _Mapping]] = ..., leave: _Optional[_Union[ConsumeLeave, _Mapping]] = ..., heartbeat: _Optional[_Union[ConsumeHeartbeat, _Mapping]] = ...) -> None: ...
 
 class ConsumeResponse(_message.Message):
     __slots__ = ["assigned", "committed", "data_loss", "going_away", "opened", "partition_error", "progress", "records", "revoked", "revoking", "seeked"]

@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from almadia.v1 import record_pb2 as almadia_dot_v1_dot_record__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!almadia/v1/producer_service.proto\x12\nalmadia.v1\x1a\x17\x61lmadia/v1/record.proto\"&\n\x15GetRecordRulesRequest\x12\r\n\x05topic\x18\x01 \x01(\t\"}\n\x16GetRecordRulesResponse\x12\x17\n\x0f\x64\x65\x64up_window_ms\x18\x01 \x01(\x03\x12\x11\n\tscheduled\x18\x02 \x01(\x08\x12\x19\n\x11retention_time_ms\x18\x03 \x01(\x03\x12\x1c\n\x14\x64\x65\x64up_awaits_upgrade\x18\x04 \x01(\x08\"\xcb\x02\n\x0eProduceRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12&\n\x05\x62\x61tch\x18\x03 \x01(\x0b\x32\x17.almadia.v1.RecordBatch\x12\x13\n\x0bproducer_id\x18\x04 \x01(\t\x12\x16\n\x0eproducer_epoch\x18\x05 \x01(\x03\x12\x16\n\x0e\x66irst_sequence\x18\x06 \x01(\x03\x12!\n\x14\x65xpected_next_offset\x18\x07 \x01(\x03H\x01\x88\x01\x01\x12\x13\n\x0btransaction\x18\x08 \x01(\x0c\x12\x1e\n\x11require_all_parts\x18\t \x01(\x08H\x02\x88\x01\x01\x42\x0c\n\n_partitionB\x17\n\x15_expected_next_offsetB\x14\n\x12_require_all_partsJ\x04\x08\x0f\x10\x10J\x04\x08(\x10)J\x04\x08)\x10*\"?\n\x0fProduceResponse\x12,\n\x07results\x18\x01 \x03(\x0b\x32\x1b.almadia.v1.PartitionResult\"\xfc\x02\n\x0fPartitionResult\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\x14\n\x0c\x66irst_offset\x18\x02 \x01(\x03\x12\x14\n\x0crecord_count\x18\x03 \x01(\x05\x12)\n\x07outcome\x18\x04 \x01(\x0e\x32\x18.almadia.v1.WriteOutcome\x12$\n\x07\x66\x61ilure\x18\x05 \x01(\x0b\x32\x13.almadia.v1.Failure\x12*\n\ndurability\x18\x06 \x01(\x0e\x32\x16.almadia.v1.Durability\x12\x16\n\x0erecord_indexes\x18\x07 \x03(\x05\x12%\n\x04hint\x18\x08 \x01(\x0b\x32\x17.almadia.v1.RoutingHint\x12\x16\n\x0e\x61ppend_time_ms\x18\t \x01(\x03\x12\x16\n\x0e\x66irst_sequence\x18\n \x01(\x03\x12\x15\n\rlast_sequence\x18\x0b \x01(\x03\x12\x16\n\x0erecord_offsets\x18\x0c \x03(\x03\x12\x0f\n\x07receipt\x18\r \x01(\x0c\"\x81\x01\n\x14ProduceStreamRequest\x12-\n\x04open\x18\x01 \x01(\x0b\x32\x1d.almadia.v1.ProduceStreamOpenH\x00\x12/\n\x05\x62\x61tch\x18\x02 \x01(\x0b\x32\x1e.almadia.v1.ProduceStreamBatchH\x00\x42\t\n\x07message\"c\n\x11ProduceStreamOpen\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\x12\x16\n\x0eproducer_epoch\x18\x03 \x01(\x03\x12\x12\n\npartitions\x18\x04 \x03(\x05\"\x91\x02\n\x12ProduceStreamBatch\x12\x10\n\x08\x62\x61tch_id\x18\x01 \x01(\x03\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12&\n\x05\x62\x61tch\x18\x03 \x01(\x0b\x32\x17.almadia.v1.RecordBatch\x12\x16\n\x0e\x66irst_sequence\x18\x04 \x01(\x03\x12!\n\x14\x65xpected_next_offset\x18\x05 \x01(\x03H\x01\x88\x01\x01\x12\x13\n\x0btransaction\x18\x06 \x01(\x0c\x12\x18\n\x10known_partitions\x18\x07 \x01(\x05\x12\x18\n\x10partition_by_key\x18\x08 \x01(\x08\x42\x0c\n\n_partitionB\x17\n\x15_expected_next_offset\"\xf0\x01\n\x15ProduceStreamResponse\x12\x31\n\x06opened\x18\x01 \x01(\x0b\x32\x1f.almadia.v1.ProduceStreamOpenedH\x00\x12+\n\x03\x61\x63k\x18\x02 \x01(\x0b\x32\x1c.almadia.v1.ProduceStreamAckH\x00\x12+\n\x06window\x18\x03 \x01(\x0b\x32\x19.almadia.v1.ProduceWindowH\x00\x12+\n\ngoing_away\x18\x04 \x01(\x0b\x32\x15.almadia.v1.GoingAwayH\x00\x12\x12\n\npartitions\x18\x05 \x01(\x05\x42\t\n\x07message\"\xf6\x01\n\x13ProduceStreamOpened\x12)\n\x06window\x18\x01 \x01(\x0b\x32\x19.almadia.v1.ProduceWindow\x12\x12\n\npartitions\x18\x02 \x01(\x05\x12\x16\n\x0eproducer_epoch\x18\x03 \x01(\x03\x12/\n\tpositions\x18\x04 \x03(\x0b\x32\x1c.almadia.v1.ProducerPosition\x12\x10\n\x08topic_id\x18\x05 \x01(\x03\x12\x17\n\x0fmax_batch_bytes\x18\x06 \x01(\x03\x12,\n\x07leaders\x18\x07 \x03(\x0b\x32\x1b.almadia.v1.PartitionLeader\"J\n\x0fPartitionLeader\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\x10\n\x08\x65ndpoint\x18\x02 \x01(\t\x12\x12\n\npartitions\x18\x03 \x03(\x05\"G\n\rProduceWindow\x12\x19\n\x11max_unacked_bytes\x18\x01 \x01(\x03\x12\x1b\n\x13max_unacked_batches\x18\x02 \x01(\x05\"R\n\x10ProduceStreamAck\x12\x10\n\x08\x62\x61tch_id\x18\x01 \x01(\x03\x12,\n\x07results\x18\x02 \x03(\x0b\x32\x1b.almadia.v1.PartitionResult\"|\n\x13OpenProducerRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\x12\x12\n\npartitions\x18\x03 \x03(\x05\x12\x12\n\nopening_id\x18\x04 \x01(\x03\x12\x19\n\x11knows_added_later\x18\x05 \x01(\x08\"q\n\x14OpenProducerResponse\x12\x16\n\x0eproducer_epoch\x18\x01 \x01(\x03\x12/\n\tpositions\x18\x02 \x03(\x0b\x32\x1c.almadia.v1.ProducerPosition\x12\x10\n\x08topic_id\x18\x03 \x01(\x03\"\x9b\x01\n\x10ProducerPosition\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\x15\n\rlast_sequence\x18\x02 \x01(\x03\x12\x13\n\x0blast_offset\x18\x03 \x01(\x03\x12\x16\n\x0eproducer_epoch\x18\x04 \x01(\x03\x12\x1b\n\x13last_append_time_ms\x18\x05 \x01(\x03\x12\x13\n\x0b\x61\x64\x64\x65\x64_later\x18\x06 \x01(\x08\"8\n\x12GetProducerRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\"X\n\x13GetProducerResponse\x12/\n\tpositions\x18\x01 \x03(\x0b\x32\x1c.almadia.v1.ProducerPosition\x12\x10\n\x08topic_id\x18\x02 \x01(\x03\"L\n\x14ListProducersRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"]\n\x15ListProducersResponse\x12+\n\tproducers\x18\x01 \x03(\x0b\x32\x18.almadia.v1.ProducerInfo\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"q\n\x0cProducerInfo\x12\x13\n\x0bproducer_id\x18\x01 \x01(\t\x12\x16\n\x0eproducer_epoch\x18\x02 \x01(\x03\x12\x17\n\x0fpartition_count\x18\x03 \x01(\x05\x12\x1b\n\x13last_append_time_ms\x18\x04 \x01(\x03\":\n\x14\x46\x65nceProducerRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\"`\n\x15\x46\x65nceProducerResponse\x12\x16\n\x0eproducer_epoch\x18\x01 \x01(\x03\x12/\n\tpositions\x18\x02 \x03(\x0b\x32\x1c.almadia.v1.ProducerPosition2\xdc\x04\n\x0fProducerService\x12\x42\n\x07Produce\x12\x1a.almadia.v1.ProduceRequest\x1a\x1b.almadia.v1.ProduceResponse\x12X\n\rProduceStream\x12 .almadia.v1.ProduceStreamRequest\x1a!.almadia.v1.ProduceStreamResponse(\x01\x30\x01\x12Q\n\x0cOpenProducer\x12\x1f.almadia.v1.OpenProducerRequest\x1a .almadia.v1.OpenProducerResponse\x12N\n\x0bGetProducer\x12\x1e.almadia.v1.GetProducerRequest\x1a\x1f.almadia.v1.GetProducerResponse\x12T\n\rListProducers\x12 .almadia.v1.ListProducersRequest\x1a!.almadia.v1.ListProducersResponse\x12T\n\rFenceProducer\x12 .almadia.v1.FenceProducerRequest\x1a!.almadia.v1.FenceProducerResponse\x12\\\n\x0eGetRecordRules\x12!.almadia.v1.GetRecordRulesRequest\x1a\".almadia.v1.GetRecordRulesResponse\"\x03\x90\x02\x01\x42J\n\x0e\x64\x65v.almadia.v1B\x14ProducerServiceProtoP\x01Z almadia.dev/almadia/v1;almadiav1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!almadia/v1/producer_service.proto\x12\nalmadia.v1\x1a\x17\x61lmadia/v1/record.proto\"&\n\x15GetRecordRulesRequest\x12\r\n\x05topic\x18\x01 \x01(\t\"}\n\x16GetRecordRulesResponse\x12\x17\n\x0f\x64\x65\x64up_window_ms\x18\x01 \x01(\x03\x12\x11\n\tscheduled\x18\x02 \x01(\x08\x12\x19\n\x11retention_time_ms\x18\x03 \x01(\x03\x12\x1c\n\x14\x64\x65\x64up_awaits_upgrade\x18\x04 \x01(\x08\"\xcb\x02\n\x0eProduceRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12&\n\x05\x62\x61tch\x18\x03 \x01(\x0b\x32\x17.almadia.v1.RecordBatch\x12\x13\n\x0bproducer_id\x18\x04 \x01(\t\x12\x16\n\x0eproducer_epoch\x18\x05 \x01(\x03\x12\x16\n\x0e\x66irst_sequence\x18\x06 \x01(\x03\x12!\n\x14\x65xpected_next_offset\x18\x07 \x01(\x03H\x01\x88\x01\x01\x12\x13\n\x0btransaction\x18\x08 \x01(\x0c\x12\x1e\n\x11require_all_parts\x18\t \x01(\x08H\x02\x88\x01\x01\x42\x0c\n\n_partitionB\x17\n\x15_expected_next_offsetB\x14\n\x12_require_all_partsJ\x04\x08\x0f\x10\x10J\x04\x08(\x10)J\x04\x08)\x10*\"?\n\x0fProduceResponse\x12,\n\x07results\x18\x01 \x03(\x0b\x32\x1b.almadia.v1.PartitionResult\"\xfc\x02\n\x0fPartitionResult\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\x14\n\x0c\x66irst_offset\x18\x02 \x01(\x03\x12\x14\n\x0crecord_count\x18\x03 \x01(\x05\x12)\n\x07outcome\x18\x04 \x01(\x0e\x32\x18.almadia.v1.WriteOutcome\x12$\n\x07\x66\x61ilure\x18\x05 \x01(\x0b\x32\x13.almadia.v1.Failure\x12*\n\ndurability\x18\x06 \x01(\x0e\x32\x16.almadia.v1.Durability\x12\x16\n\x0erecord_indexes\x18\x07 \x03(\x05\x12%\n\x04hint\x18\x08 \x01(\x0b\x32\x17.almadia.v1.RoutingHint\x12\x16\n\x0e\x61ppend_time_ms\x18\t \x01(\x03\x12\x16\n\x0e\x66irst_sequence\x18\n \x01(\x03\x12\x15\n\rlast_sequence\x18\x0b \x01(\x03\x12\x16\n\x0erecord_offsets\x18\x0c \x03(\x03\x12\x0f\n\x07receipt\x18\r \x01(\x0c\"\x81\x01\n\x14ProduceStreamRequest\x12-\n\x04open\x18\x01 \x01(\x0b\x32\x1d.almadia.v1.ProduceStreamOpenH\x00\x12/\n\x05\x62\x61tch\x18\x02 \x01(\x0b\x32\x1e.almadia.v1.ProduceStreamBatchH\x00\x42\t\n\x07message\"\x99\x01\n\x11ProduceStreamOpen\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\x12\x16\n\x0eproducer_epoch\x18\x03 \x01(\x03\x12\x12\n\npartitions\x18\x04 \x03(\x05\x12\x18\n\x10skip_unavailable\x18\x05 \x01(\x08\x12\x1a\n\x12skipped_partitions\x18\x06 \x03(\x05\"\x91\x02\n\x12ProduceStreamBatch\x12\x10\n\x08\x62\x61tch_id\x18\x01 \x01(\x03\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12&\n\x05\x62\x61tch\x18\x03 \x01(\x0b\x32\x17.almadia.v1.RecordBatch\x12\x16\n\x0e\x66irst_sequence\x18\x04 \x01(\x03\x12!\n\x14\x65xpected_next_offset\x18\x05 \x01(\x03H\x01\x88\x01\x01\x12\x13\n\x0btransaction\x18\x06 \x01(\x0c\x12\x18\n\x10known_partitions\x18\x07 \x01(\x05\x12\x18\n\x10partition_by_key\x18\x08 \x01(\x08\x42\x0c\n\n_partitionB\x17\n\x15_expected_next_offset\"\xf0\x01\n\x15ProduceStreamResponse\x12\x31\n\x06opened\x18\x01 \x01(\x0b\x32\x1f.almadia.v1.ProduceStreamOpenedH\x00\x12+\n\x03\x61\x63k\x18\x02 \x01(\x0b\x32\x1c.almadia.v1.ProduceStreamAckH\x00\x12+\n\x06window\x18\x03 \x01(\x0b\x32\x19.almadia.v1.ProduceWindowH\x00\x12+\n\ngoing_away\x18\x04 \x01(\x0b\x32\x15.almadia.v1.GoingAwayH\x00\x12\x12\n\npartitions\x18\x05 \x01(\x05\x42\t\n\x07message\"\xf6\x01\n\x13ProduceStreamOpened\x12)\n\x06window\x18\x01 \x01(\x0b\x32\x19.almadia.v1.ProduceWindow\x12\x12\n\npartitions\x18\x02 \x01(\x05\x12\x16\n\x0eproducer_epoch\x18\x03 \x01(\x03\x12/\n\tpositions\x18\x04 \x03(\x0b\x32\x1c.almadia.v1.ProducerPosition\x12\x10\n\x08topic_id\x18\x05 \x01(\x03\x12\x17\n\x0fmax_batch_bytes\x18\x06 \x01(\x03\x12,\n\x07leaders\x18\x07 \x03(\x0b\x32\x1b.almadia.v1.PartitionLeader\"J\n\x0fPartitionLeader\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\x10\n\x08\x65ndpoint\x18\x02 \x01(\t\x12\x12\n\npartitions\x18\x03 \x03(\x05\"G\n\rProduceWindow\x12\x19\n\x11max_unacked_bytes\x18\x01 \x01(\x03\x12\x1b\n\x13max_unacked_batches\x18\x02 \x01(\x05\"R\n\x10ProduceStreamAck\x12\x10\n\x08\x62\x61tch_id\x18\x01 \x01(\x03\x12,\n\x07results\x18\x02 \x03(\x0b\x32\x1b.almadia.v1.PartitionResult\"\x96\x01\n\x13OpenProducerRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\x12\x12\n\npartitions\x18\x03 \x03(\x05\x12\x12\n\nopening_id\x18\x04 \x01(\x03\x12\x19\n\x11knows_added_later\x18\x05 \x01(\x08\x12\x18\n\x10skip_unavailable\x18\x06 \x01(\x08\"q\n\x14OpenProducerResponse\x12\x16\n\x0eproducer_epoch\x18\x01 \x01(\x03\x12/\n\tpositions\x18\x02 \x03(\x0b\x32\x1c.almadia.v1.ProducerPosition\x12\x10\n\x08topic_id\x18\x03 \x01(\x03\"\xac\x01\n\x10ProducerPosition\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\x15\n\rlast_sequence\x18\x02 \x01(\x03\x12\x13\n\x0blast_offset\x18\x03 \x01(\x03\x12\x16\n\x0eproducer_epoch\x18\x04 \x01(\x03\x12\x1b\n\x13last_append_time_ms\x18\x05 \x01(\x03\x12\x13\n\x0b\x61\x64\x64\x65\x64_later\x18\x06 \x01(\x08\x12\x0f\n\x07skipped\x18\x07 \x01(\x08\"8\n\x12GetProducerRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\"X\n\x13GetProducerResponse\x12/\n\tpositions\x18\x01 \x03(\x0b\x32\x1c.almadia.v1.ProducerPosition\x12\x10\n\x08topic_id\x18\x02 \x01(\x03\"L\n\x14ListProducersRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"]\n\x15ListProducersResponse\x12+\n\tproducers\x18\x01 \x03(\x0b\x32\x18.almadia.v1.ProducerInfo\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"q\n\x0cProducerInfo\x12\x13\n\x0bproducer_id\x18\x01 \x01(\t\x12\x16\n\x0eproducer_epoch\x18\x02 \x01(\x03\x12\x17\n\x0fpartition_count\x18\x03 \x01(\x05\x12\x1b\n\x13last_append_time_ms\x18\x04 \x01(\x03\":\n\x14\x46\x65nceProducerRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\"`\n\x15\x46\x65nceProducerResponse\x12\x16\n\x0eproducer_epoch\x18\x01 \x01(\x03\x12/\n\tpositions\x18\x02 \x03(\x0b\x32\x1c.almadia.v1.ProducerPosition2\xdc\x04\n\x0fProducerService\x12\x42\n\x07Produce\x12\x1a.almadia.v1.ProduceRequest\x1a\x1b.almadia.v1.ProduceResponse\x12X\n\rProduceStream\x12 .almadia.v1.ProduceStreamRequest\x1a!.almadia.v1.ProduceStreamResponse(\x01\x30\x01\x12Q\n\x0cOpenProducer\x12\x1f.almadia.v1.OpenProducerRequest\x1a .almadia.v1.OpenProducerResponse\x12N\n\x0bGetProducer\x12\x1e.almadia.v1.GetProducerRequest\x1a\x1f.almadia.v1.GetProducerResponse\x12T\n\rListProducers\x12 .almadia.v1.ListProducersRequest\x1a!.almadia.v1.ListProducersResponse\x12T\n\rFenceProducer\x12 .almadia.v1.FenceProducerRequest\x1a!.almadia.v1.FenceProducerResponse\x12\\\n\x0eGetRecordRules\x12!.almadia.v1.GetRecordRulesRequest\x1a\".almadia.v1.GetRecordRulesResponse\"\x03\x90\x02\x01\x42J\n\x0e\x64\x65v.almadia.v1B\x14ProducerServiceProtoP\x01Z almadia.dev/almadia/v1;almadiav1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'almadia.v1.producer_service_pb2', globals())
@@ -36,40 +36,40 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _PARTITIONRESULT._serialized_end=1021
   _PRODUCESTREAMREQUEST._serialized_start=1024
   _PRODUCESTREAMREQUEST._serialized_end=1153
-  _PRODUCESTREAMOPEN._serialized_start=1155
-  _PRODUCESTREAMOPEN._serialized_end=1254
-  _PRODUCESTREAMBATCH._serialized_start=1257
-  _PRODUCESTREAMBATCH._serialized_end=1530
-  _PRODUCESTREAMRESPONSE._serialized_start=1533
-  _PRODUCESTREAMRESPONSE._serialized_end=1773
-  _PRODUCESTREAMOPENED._serialized_start=1776
-  _PRODUCESTREAMOPENED._serialized_end=2022
-  _PARTITIONLEADER._serialized_start=2024
-  _PARTITIONLEADER._serialized_end=2098
-  _PRODUCEWINDOW._serialized_start=2100
-  _PRODUCEWINDOW._serialized_end=2171
-  _PRODUCESTREAMACK._serialized_start=2173
-  _PRODUCESTREAMACK._serialized_end=2255
-  _OPENPRODUCERREQUEST._serialized_start=2257
-  _OPENPRODUCERREQUEST._serialized_end=2381
-  _OPENPRODUCERRESPONSE._serialized_start=2383
-  _OPENPRODUCERRESPONSE._serialized_end=2496
-  _PRODUCERPOSITION._serialized_start=2499
-  _PRODUCERPOSITION._serialized_end=2654
-  _GETPRODUCERREQUEST._serialized_start=2656
-  _GETPRODUCERREQUEST._serialized_end=2712
-  _GETPRODUCERRESPONSE._serialized_start=2714
-  _GETPRODUCERRESPONSE._serialized_end=2802
-  _LISTPRODUCERSREQUEST._serialized_start=2804
-  _LISTPRODUCERSREQUEST._serialized_end=2880
-  _LISTPRODUCERSRESPONSE._serialized_start=2882
-  _LISTPRODUCERSRESPONSE._serialized_end=2975
-  _PRODUCERINFO._serialized_start=2977
-  _PRODUCERINFO._serialized_end=3090
-  _FENCEPRODUCERREQUEST._serialized_start=3092
-  _FENCEPRODUCERREQUEST._serialized_end=3150
-  _FENCEPRODUCERRESPONSE._serialized_start=3152
-  _FENCEPRODUCERRESPONSE._serialized_end=3248
-  _PRODUCERSERVICE._serialized_start=3251
-  _PRODUCERSERVICE._serialized_end=3855
+  _PRODUCESTREAMOPEN._serialized_start=1156
+  _PRODUCESTREAMOPEN._serialized_end=1309
+  _PRODUCESTREAMBATCH._serialized_start=1312
+  _PRODUCESTREAMBATCH._serialized_end=1585
+  _PRODUCESTREAMRESPONSE._serialized_start=1588
+  _PRODUCESTREAMRESPONSE._serialized_end=1828
+  _PRODUCESTREAMOPENED._serialized_start=1831
+  _PRODUCESTREAMOPENED._serialized_end=2077
+  _PARTITIONLEADER._serialized_start=2079
+  _PARTITIONLEADER._serialized_end=2153
+  _PRODUCEWINDOW._serialized_start=2155
+  _PRODUCEWINDOW._serialized_end=2226
+  _PRODUCESTREAMACK._serialized_start=2228
+  _PRODUCESTREAMACK._serialized_end=2310
+  _OPENPRODUCERREQUEST._serialized_start=2313
+  _OPENPRODUCERREQUEST._serialized_end=2463
+  _OPENPRODUCERRESPONSE._serialized_start=2465
+  _OPENPRODUCERRESPONSE._serialized_end=2578
+  _PRODUCERPOSITION._serialized_start=2581
+  _PRODUCERPOSITION._serialized_end=2753
+  _GETPRODUCERREQUEST._serialized_start=2755
+  _GETPRODUCERREQUEST._serialized_end=2811
+  _GETPRODUCERRESPONSE._serialized_start=2813
+  _GETPRODUCERRESPONSE._serialized_end=2901
+  _LISTPRODUCERSREQUEST._serialized_start=2903
+  _LISTPRODUCERSREQUEST._serialized_end=2979
+  _LISTPRODUCERSRESPONSE._serialized_start=2981
+  _LISTPRODUCERSRESPONSE._serialized_end=3074
+  _PRODUCERINFO._serialized_start=3076
+  _PRODUCERINFO._serialized_end=3189
+  _FENCEPRODUCERREQUEST._serialized_start=3191
+  _FENCEPRODUCERREQUEST._serialized_end=3249
+  _FENCEPRODUCERRESPONSE._serialized_start=3251
+  _FENCEPRODUCERRESPONSE._serialized_end=3347
+  _PRODUCERSERVICE._serialized_start=3350
+  _PRODUCERSERVICE._serialized_end=3954
 # @@protoc_insertion_point(module_scope)

@@ -75,18 +75,20 @@ class ListProducersResponse(_message.Message):
     def __init__(self, producers: _Optional[_Iterable[_Union[ProducerInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class OpenProducerRequest(_message.Message):
-    __slots__ = ["knows_added_later", "opening_id", "partitions", "producer_id", "topic"]
+    __slots__ = ["knows_added_later", "opening_id", "partitions", "producer_id", "skip_unavailable", "topic"]
     KNOWS_ADDED_LATER_FIELD_NUMBER: _ClassVar[int]
     OPENING_ID_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
+    SKIP_UNAVAILABLE_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     knows_added_later: bool
     opening_id: int
     partitions: _containers.RepeatedScalarFieldContainer[int]
     producer_id: str
+    skip_unavailable: bool
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., producer_id: _Optional[str] = ..., partitions: _Optional[_Iterable[int]] = ..., opening_id: _Optional[int] = ..., knows_added_later: bool = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., producer_id: _Optional[str] = ..., partitions: _Optional[_Iterable[int]] = ..., opening_id: _Optional[int] = ..., knows_added_later: bool = ..., skip_unavailable: bool = ...) -> None: ...
 
 class OpenProducerResponse(_message.Message):
     __slots__ = ["positions", "producer_epoch", "topic_id"]
@@ -195,16 +197,20 @@ class ProduceStreamBatch(_message.Message):
     def __init__(self, batch_id: _Optional[int] = ..., partition: _Optional[int] = ..., batch: _Optional[_Union[_record_pb2.RecordBatch, _Mapping]] = ..., first_sequence: _Optional[int] = ..., expected_next_offset: _Optional[int] = ..., transaction: _Optional[bytes] = ..., known_partitions: _Optional[int] = ..., partition_by_key: bool = ...) -> None: ...
 
 class ProduceStreamOpen(_message.Message):
-    __slots__ = ["partitions", "producer_epoch", "producer_id", "topic"]
+    __slots__ = ["partitions", "producer_epoch", "producer_id", "skip_unavailable", "skipped_partitions", "topic"]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_EPOCH_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    SKIP_UNAVAILABLE_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     partitions: _containers.RepeatedScalarFieldContainer[int]
     producer_epoch: int
     producer_id: str
+    skip_unavailable: bool
+    skipped_partitions: _containers.RepeatedScalarFieldContainer[int]
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., producer_id: _Optional[str] = ..., producer_epoch: _Optional[int] = ..., partitions: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., producer_id: _Optional[str] = ..., producer_epoch: _Optional[int] = ..., partitions: _Optional[_Iterable[int]] = ..., skip_unavailable: bool = ..., skipped_partitions: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class ProduceStreamOpened(_message.Message):
     __slots__ = ["leaders", "max_batch_bytes", "partitions", "positions", "producer_epoch", "topic_id", "window"]
@@ -267,17 +273,19 @@ class ProducerInfo(_message.Message):
     def __init__(self, producer_id: _Optional[str] = ..., producer_epoch: _Optional[int] = ..., partition_count: _Optional[int] = ..., last_append_time_ms: _Optional[int] = ...) -> None: ...
 
 class ProducerPosition(_message.Message):
-    __slots__ = ["added_later", "last_append_time_ms", "last_offset", "last_sequence", "partition", "producer_epoch"]
+    __slots__ = ["added_later", "last_append_time_ms", "last_offset", "last_sequence", "partition", "producer_epoch", "skipped"]
     ADDED_LATER_FIELD_NUMBER: _ClassVar[int]
     LAST_APPEND_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     LAST_OFFSET_FIELD_NUMBER: _ClassVar[int]
     LAST_SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_FIELD_NUMBER: _ClassVar[int]
     added_later: bool
     last_append_time_ms: int
     last_offset: int
     last_sequence: int
     partition: int
     producer_epoch: int
-    def __init__(self, partition: _Optional[int] = ..., last_sequence: _Optional[int] = ..., last_offset: _Optional[int] = ..., producer_epoch: _Optional[int] = ..., last_append_time_ms: _Optional[int] = ..., added_later: bool = ...) -> None: ...
+    skipped: bool
+    def __init__(self, partition: _Optional[int] = ..., last_sequence: _Optional[int] = ..., last_offset: _Optional[int] = ..., producer_epoch: _Optional[int] = ..., last_append_time_ms: _Optional[int] = ..., added_later: bool = ..., skipped: bool = ...) -> None: ...

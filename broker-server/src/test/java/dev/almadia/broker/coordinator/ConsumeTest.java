@@ -12,6 +12,7 @@ import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.v1.CommitResult;
 import dev.almadia.v1.ConsumeAssigned;
+import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.ConsumeProgress;
 import dev.almadia.v1.ConsumeRecords;
 import dev.almadia.v1.ConsumeRequest;
@@ -28,6 +29,8 @@ import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.RevokeReason;
+import dev.almadia.v1.TopicServiceGrpc;
+import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.WaitReason;
 import io.grpc.Channel;
 import java.nio.file.Path;
@@ -511,5 +514,105 @@ class ConsumeTest {
             ConsumeResponse::getProgress,
             progress ->
                 progress.getPartitionSessionId() == sessionId && progress.getReason() == reason);
+  }
+
+  private static ConsumeOpen.Builder fromLatest(String group, String... topics) {
+    return GroupStream.terms(group, topics)
+        .setInitialPosition(Position.newBuilder().setLatest(Latest.getDefaultInstance()));
+  }
+
+  @Test
+  void latestCountsFromTheSubscriptionOfATopic() {
+    createTopic("mail-old", 1);
+    GroupStream first = GroupStream.open(broker(1), fromLatest("mail", "mail-old"));
+    first.awaitOwned(1);
+    first.leave();
+    createTopic("mail-new", 1);
+    produce("mail-new", 0, 0, 3);
+
+    GroupStream second = GroupStream.open(broker(1), fromLatest("mail", "mail-new", "mail-next"));
+    second.credit(PLENTY, PLENTY);
+    assertThat(second.awaitOwned(1).get(0).getStartOffset()).isEqualTo(3);
+    createTopic("mail-next", 1);
+    produce("mail-next", 0, 0, 2);
+
+    assertThat(second.awaitValues(2)).isEqualTo(values(0, 2));
+    second.leave();
+  }
+
+  @Test
+  void aPartitionThatWasAddedWhileNoMemberRanIsReadWhole() {
+    createTopic("added", 1);
+    GroupStream first = GroupStream.open(broker(1), fromLatest("added", "added"));
+    first.awaitOwned(1);
+    first.leave();
+    var grown = UpdateTopicRequest.newBuilder();
+    grown.getTopicBuilder().setTopic("added").setPartitions(2);
+    grown.getUpdateMaskBuilder().addPaths("partitions");
+    var unused = TopicServiceGrpc.newBlockingStub(broker(1)).updateTopic(grown.build());
+    produce("added", 1, 0, 2);
+
+    GroupStream second = GroupStream.open(broker(1), fromLatest("added", "added"));
+
+    assertThat(second.awaitOwned(2)).allMatch(assigned -> assigned.getStartOffset() == 0);
+    second.leave();
+  }
+
+  @Test
+  void atMostOnceTheNextOwnerGetsWhatWasGivenBack() {
+    createTopic("back", 1);
+    produce("back", 0, 0, 10);
+    var terms =
+        GroupStream.terms("back", "back").setDelivery(DeliveryMode.DELIVERY_MODE_AT_MOST_ONCE);
+    GroupStream first = GroupStream.open(broker(1), terms).credit(PLENTY, PLENTY);
+    first.awaitValues(10);
+    ConsumeRequest.Builder giveBack = ConsumeRequest.newBuilder();
+    giveBack
+        .getCommitBuilder()
+        .setGivesBack(true)
+        .addOffsetsBuilder()
+        .setPartitionSessionId(first.records().get(0).getPartitionSessionId())
+        .setNextOffset(4);
+    first.send(giveBack);
+    first.one(ConsumeResponse::hasCommitted, ConsumeResponse::getCommitted, any -> true);
+    produce("back", 0, 10, 12);
+    first.leave();
+
+    GroupStream second = GroupStream.open(broker(2), terms).credit(PLENTY, PLENTY);
+
+    assertThat(second.awaitValues(8)).isEqualTo(values(4, 12));
+    assertThat(first.values()).hasSize(10);
+    second.leave();
+  }
+
+  @Test
+  void aSilentClientLosesItsStreamAfterItsSessionTimeout() {
+    createTopic("silent", 1);
+    GroupStream member =
+        GroupStream.open(
+            broker(1), GroupStream.terms("silent", "silent").setSessionTimeoutMs(1_000));
+    GroupStream other = GroupStream.open(broker(2), GroupStream.terms("silent", "silent"));
+
+    assertThat(member.awaitOpened().getSessionTimeoutMs()).isEqualTo(1_000);
+    assertThat(member.awaitFailure().metadata()).containsEntry("cause", "expired");
+    other.awaitOwned(1);
+    other.leave();
+  }
+
+  @Test
+  void aPartitionBeginsWithItsOwnCreditIfTheClientAsksForThat() {
+    createTopic("share", 1);
+    produce("share", 0, 0, 5);
+    GroupStream member =
+        GroupStream.open(broker(1), GroupStream.terms("share", "share").setPartitionCreditBytes(1));
+    member.credit(PLENTY, PLENTY);
+    long sessionId = member.awaitOwned(1).get(0).getPartitionSessionId();
+
+    member.awaitValues(1);
+    awaitReason(member, sessionId, WaitReason.WAIT_REASON_NO_CREDIT);
+    assertThat(member.values()).hasSize(1);
+    member.credit(sessionId, 0, PLENTY);
+    assertThat(member.awaitValues(5)).isEqualTo(values(0, 5));
+    member.leave();
   }
 }

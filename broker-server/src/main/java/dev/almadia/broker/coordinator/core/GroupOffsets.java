@@ -51,10 +51,23 @@ final class GroupOffsets {
     return first != null && first.topicId() == topicId;
   }
 
-  /** Commits an offset, unless a higher one is committed. */
+  /** Whether a partition of the topic has a committed offset. */
+  boolean hasCommitIn(long topicId) {
+    return records
+        .subMap(new PartitionKey(topicId, 0), new PartitionKey(topicId + 1, 0))
+        .values()
+        .stream()
+        .anyMatch(PartitionRecord::hasCommittedOffset);
+  }
+
+  /** Commits an offset. A give-back only lowers the committed one, and others only raise it. */
   void commit(OffsetToCommit offset, long timeMs) {
     PartitionRecord known = recordOf(offset.getSource());
-    if (!known.hasCommittedOffset() || known.getCommittedOffset() <= offset.getOffset()) {
+    boolean applies =
+        offset.getGivesBack()
+            ? known.getCommittedOffset() > offset.getOffset()
+            : !known.hasCommittedOffset() || known.getCommittedOffset() <= offset.getOffset();
+    if (applies) {
       set(offset, timeMs);
     }
   }

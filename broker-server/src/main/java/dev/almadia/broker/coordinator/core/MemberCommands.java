@@ -115,11 +115,16 @@ public final class MemberCommands {
 
   private static void merge(Map<Long, OffsetToCommit> offsets, Commit commit) {
     for (OffsetToCommit offset : commit.offsets()) {
-      offsets.merge(
-          offset.getPartitionSessionId(),
-          offset,
-          (before, now) -> now.getOffset() >= before.getOffset() ? behind(before, now) : before);
+      offsets.merge(offset.getPartitionSessionId(), offset, MemberCommands::merged);
     }
+  }
+
+  /** A give-back cancels the commits before it. Otherwise the higher offset wins. */
+  private static OffsetToCommit merged(OffsetToCommit before, OffsetToCommit now) {
+    if (now.getGivesBack()) {
+      return before.getGivesBack() && before.getOffset() < now.getOffset() ? before : now;
+    }
+    return now.getOffset() >= before.getOffset() ? behind(before, now) : before;
   }
 
   private static OffsetToCommit behind(OffsetToCommit before, OffsetToCommit now) {

@@ -29,6 +29,7 @@ public final class MemberOptions {
   private static final int PROGRESS_MS_DEFAULT = 5_000;
   private static final int HOUR_MS = 3_600_000;
   private static final int PROGRESS_MS_MAX = 60_000;
+  private static final int SESSION_MS_MIN = 1_000;
 
   private MemberOptions() {}
 
@@ -83,11 +84,24 @@ public final class MemberOptions {
             RecordFilter.check(open.getFilter()),
             checkRange("open.resume_window_ms", open.getResumeWindowMs(), HOUR_MS),
             checkRange("open.revoke_timeout_ms", open.getRevokeTimeoutMs(), HOUR_MS),
+            checkSessionTimeout(open.getSessionTimeoutMs()),
+            checkRange(
+                "open.partition_credit_bytes", open.getPartitionCreditBytes(), Long.MAX_VALUE),
             checkRange("open.stall_limit_ms", open.getStallLimitMs(), Long.MAX_VALUE),
             checkRange("open.progress_interval_ms", open.getProgressIntervalMs(), PROGRESS_MS_MAX))
         .filter(Decision::isRefused)
         .findFirst()
         .orElse(Decision.ok());
+  }
+
+  private static Decision<Ok> checkSessionTimeout(int timeoutMs) {
+    return timeoutMs == 0 || (timeoutMs >= SESSION_MS_MIN && timeoutMs <= HOUR_MS)
+        ? Decision.ok()
+        : Decision.refuse(
+            Errors.invalid(
+                "open.session_timeout_ms",
+                String.valueOf(timeoutMs),
+                "must be 0, or from " + SESSION_MS_MIN + " to " + HOUR_MS));
   }
 
   private static Decision<Ok> checkText(String field, String text) {

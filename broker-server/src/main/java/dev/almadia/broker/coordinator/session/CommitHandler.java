@@ -7,6 +7,8 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.OffsetResult;
 import dev.almadia.internal.v1.OffsetToCommit;
@@ -19,6 +21,7 @@ import dev.almadia.v1.SessionOffset;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -61,6 +64,11 @@ final class CommitHandler {
           Errors.invalid(
               "commit.transaction", "set", "needs a stream with DELIVERY_MODE_EXACTLY_ONCE"));
     }
+    if (commit.getGivesBack() && !context.isAtMostOnce()) {
+      return Decision.refuse(
+          Errors.invalid(
+              "commit.gives_back", "set", "needs a stream with DELIVERY_MODE_AT_MOST_ONCE"));
+    }
     int count = commit.getOffsetsCount();
     return count >= 1 && count <= OFFSETS_MAX
         ? Decision.ok()
@@ -79,7 +87,10 @@ final class CommitHandler {
       long sessionId = offset.getPartitionSessionId();
       CommitResult.Builder result = CommitResult.newBuilder().setPartitionSessionId(sessionId);
       results.add(result);
-      Decision<OffsetToCommit> valid = offsetOf(offset, named.add(sessionId));
+      Decision<OffsetToCommit> valid =
+          checkMode(commit)
+              .then(ok -> offsetOf(offset, named.add(sessionId)))
+              .map(one -> commit.getGivesBack() ? giveBack(one) : one);
       if (valid.isRefused()) {
         result.setFailure(Statuses.toFailure(valid.error()));
         continue;
@@ -100,6 +111,26 @@ final class CommitHandler {
           fill(open, done);
           answer(commit.getCommitId(), results);
         });
+  }
+
+  private Decision<Ok> checkMode(ConsumeCommit commit) {
+    if (commit.getGivesBack()) {
+      return Features.check(Feature.GIVE_BACKS, context.broker().image());
+    }
+    return context.isAtMostOnce()
+        ? Decision.refuse(
+            Errors.invalid(
+                "commit",
+                "a commit",
+                "must not be sent with DELIVERY_MODE_AT_MOST_ONCE:"
+                    + " the broker commits before it sends"))
+        : Decision.ok();
+  }
+
+  /** Ends the partition's deliveries, and returns the commit that lowers its offset. */
+  private OffsetToCommit giveBack(OffsetToCommit offset) {
+    assignment.giveBack(Objects.requireNonNull(assignment.find(offset.getPartitionSessionId())));
+    return offset.toBuilder().setGivesBack(true).build();
   }
 
   /**
@@ -182,14 +213,6 @@ final class CommitHandler {
   }
 
   private Decision<Ok> check(SessionOffset offset, OwnedPartition partition, boolean isFirst) {
-    if (context.isAtMostOnce()) {
-      return Decision.refuse(
-          Errors.invalid(
-              "commit",
-              "a commit",
-              "must not be sent with DELIVERY_MODE_AT_MOST_ONCE:"
-                  + " the broker commits before it sends"));
-    }
     if (!isFirst) {
       return Decision.refuse(
           Errors.invalid(

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The session requests the client's next message only when the previous one is handled and few
  * bytes are unanswered. So gRPC's flow control blocks a client that commits without reading the
- * responses.
+ * responses. The session timeout runs only while a message is requested.
  */
 final class ConsumeSession implements StreamObserver<ConsumeRequest> {
   /** Limit on unanswered commits plus responses that the client has not read. */
@@ -83,6 +83,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
   private boolean owesRequest; // the client's next message is not requested yet
   private boolean mayLackTopics; // a topic that is unknown here may exist
   private boolean halfClosed; // the client has closed its side
+  private long requestedNanos; // when the client's next message was requested
 
   // Written on the stream executor; others look at it to forget the session.
   private volatile State state = State.NEW;
@@ -156,6 +157,10 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
             fail(Errors.stopping(broker.brokerId()));
             return;
           }
+          if (!owesRequest && member.isTimedOut(broker.nanoTime() - requestedNanos)) {
+            fail(member.fenced("expired"));
+            return;
+          }
           member.tick();
           stalled = member.isStalled();
           requestNext();
@@ -201,12 +206,9 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     ConsumeOpen options = decision.value();
     boolean isNamed = !options.getMemberId().isEmpty();
     ConsumeOpen named = isNamed ? options : options.toBuilder().setMemberId(newMemberId()).build();
-    SessionContext context =
-        new SessionContext(
-            broker, services.reads(), services.decisions(), call, named, outbox, executor);
     state = State.JOINING;
     if (missingTopics(named).isEmpty()) {
-      begin(context, isNamed);
+      begin(named, isNamed);
       return;
     }
     Async.whenDone(
@@ -215,7 +217,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
             executor.handOff(
                 () -> {
                   mayLackTopics = thrown != null;
-                  begin(context, isNamed);
+                  begin(named, isNamed);
                 }));
   }
 
@@ -225,7 +227,17 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         .toList();
   }
 
-  private void begin(SessionContext context, boolean isNamed) {
+  private void begin(ConsumeOpen options, boolean isNamed) {
+    SessionContext context =
+        new SessionContext(
+            broker,
+            services.reads(),
+            services.decisions(),
+            call,
+            options,
+            broker.image().revision(),
+            outbox,
+            executor);
     if (context.isExactlyOnce()) {
       Async.whenDone(
           services.decisions().begin(context.options().getGroup(), call),
@@ -295,6 +307,8 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
                     .addAllMissingTopics(
                         mayLackTopics ? List.of() : missingTopics(context.options()))
                     .setTransaction(transaction)
+                    .setSessionTimeoutMs(context.options().getSessionTimeoutMs())
+                    .setPartitionCreditBytes(context.options().getPartitionCreditBytes())
                     .setResumeWindowMs(context.options().getResumeWindowMs()))
             .build());
     joined.begin();
@@ -311,6 +325,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         && present != null
         && outbox.waitingBytes() + present.unansweredBytes() < UNANSWERED_BYTES_MAX) {
       owesRequest = false;
+      requestedNanos = broker.nanoTime();
       out.request(1);
     }
   }

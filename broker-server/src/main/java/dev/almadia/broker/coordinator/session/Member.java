@@ -80,6 +80,10 @@ final class Member implements Membership.Listener, RecordSender.Session {
       case RESUME -> pause(request.getResume().getPartitionSessionIdsList(), false);
       case SEEK -> seek(request.getSeek());
       case LEAVE -> leave();
+      case HEARTBEAT -> {
+        progress.heartbeat(request.getHeartbeat().getStalled());
+        return;
+      }
       case OPEN, MESSAGE_NOT_SET ->
           stream.fail(Errors.invalid("message", "", "must be of a type that this broker knows"));
     }
@@ -243,12 +247,19 @@ final class Member implements Membership.Listener, RecordSender.Session {
 
   private void evict() {
     removed = true;
-    membership.remove(
-        "stalled",
-        () ->
-            stream.fail(
-                GroupErrors.memberFenced(
-                    context.options().getGroup(), context.options().getMemberId(), "stalled")));
+    membership.remove("stalled", () -> stream.fail(fenced("stalled")));
+  }
+
+  /** Whether so long a silence of the client exceeds its session timeout. */
+  boolean isTimedOut(long silentNanos) {
+    long timeoutMs = context.options().getSessionTimeoutMs();
+    return timeoutMs > 0 && !leaving && silentNanos >= TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+  }
+
+  /** The error that ends this member's stream for a cause. */
+  BrokerError fenced(String cause) {
+    return GroupErrors.memberFenced(
+        context.options().getGroup(), context.options().getMemberId(), cause);
   }
 
   /** Bytes of the client's unanswered commits. */

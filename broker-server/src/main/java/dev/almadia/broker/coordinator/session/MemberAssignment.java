@@ -113,6 +113,7 @@ final class MemberAssignment {
   private void begin(MemberPartition given) {
     OwnedPartition partition =
         new OwnedPartition(given, sender.newPoller(given.getSource()), pausedAll);
+    partition.credit().grant(0, context.options().getPartitionCreditBytes());
     partitions.put(partition.sessionId(), partition);
     if (given.getRevoking()) {
       release(partition, false, given.getReason());
@@ -133,38 +134,50 @@ final class MemberAssignment {
       boolean resumed = partition.sessionId() <= joined.getLastSessionId();
       assign(partition, start, Math.max(start, localHighWatermark(partition.source())), resumed);
     } else {
-      findStart(partition);
+      findStart(partition, given);
     }
   }
 
-  /**
-   * Nothing is committed. A partition that is younger than the group is read from its beginning.
-   */
-  private void findStart(OwnedPartition partition) {
+  /** Nothing is committed. A partition that is younger than the subscription is read whole. */
+  private void findStart(OwnedPartition partition, MemberPartition given) {
     GroupSource source = partition.source();
     TopicImage topic = broker.image().topic(source.getTopic());
     if (topic == null
         || topic.topicId() != source.getTopicId()
         || source.getPartition() >= topic.partitions().size()) {
       // The coordinator's metadata differs from this broker's.
-      findStartAgain(partition);
+      findStartAgain(partition, given);
       return;
     }
     Position position =
-        topic.createdRevision(source.getPartition()) > joined.getGroupRevision()
+        topic.createdRevision(source.getPartition()) > subscribedRevision(topic, given)
             ? Position.newBuilder().setEarliest(Earliest.getDefaultInstance()).build()
             : context.options().getInitialPosition();
     finder.find(
         partition.source(),
         position,
         () -> partition.is(Phase.STARTING),
-        found -> commitStart(partition, found),
-        error -> findStartAgain(partition));
+        found -> commitStart(partition, given, found),
+        error -> findStartAgain(partition, given));
+  }
+
+  /**
+   * The metadata revision from which a partition counts as subscribed. A group stores no history of
+   * its subscriptions. So a named topic counts from this member's join. A pattern counts from the
+   * group's creation, and so does a partition that was added to a topic which the group has read:
+   * both must cover the time in which no member ran.
+   */
+  private long subscribedRevision(TopicImage topic, MemberPartition given) {
+    boolean isAddedToReadTopic =
+        given.getSource().getPartition() >= topic.partitionsAt(0) && !given.getIsTopicNew();
+    return isAddedToReadTopic || !context.options().getTopicGlob().isEmpty()
+        ? joined.getGroupRevision()
+        : context.openedRevision();
   }
 
   /** Retries instead of releasing the partition: another member would fail the same way. */
-  private void findStartAgain(OwnedPartition partition) {
-    retryStart(partition, () -> findStart(partition));
+  private void findStartAgain(OwnedPartition partition, MemberPartition given) {
+    retryStart(partition, () -> findStart(partition, given));
   }
 
   private void retryStart(OwnedPartition partition, Runnable step) {
@@ -182,7 +195,7 @@ final class MemberAssignment {
    * Commits the start offset before the first read. The next owner then starts there too, even if
    * the position was "latest" and this member never committed.
    */
-  private void commitStart(OwnedPartition partition, ResolvedOffset found) {
+  private void commitStart(OwnedPartition partition, MemberPartition given, ResolvedOffset found) {
     membership.commit(
         List.of(
             OffsetToCommit.newBuilder()
@@ -196,7 +209,7 @@ final class MemberAssignment {
             membership.fail(Statuses.errorOf(result.getFailure()));
           } else if (result.hasFailure()) {
             // The partition has probably moved, as the next watch will show.
-            findStartAgain(partition);
+            findStartAgain(partition, given);
           } else if (partition.is(Phase.STARTING)) {
             assign(partition, result.getCommittedOffset(), found.getHighWatermark(), false);
           }
@@ -245,6 +258,16 @@ final class MemberAssignment {
       outbox.send(
           partition.sessionId(),
           ConsumeResponses.revoking(partition, TimeUnit.NANOSECONDS.toMillis(leftNanos)));
+    }
+  }
+
+  /** Ends the deliveries of a partition whose unprocessed records the client gives back. */
+  void giveBack(OwnedPartition partition) {
+    boolean wasPromised = partition.promised() != null;
+    partition.giveBack();
+    sender.drop(partition);
+    if (wasPromised) {
+      announceRevocation(partition);
     }
   }
 

@@ -58,6 +58,7 @@ final class OwnedPartition {
   // Obstacles to delivery.
   private boolean paused; // by the client
   private boolean halted; // by an error, until the client seeks
+  private boolean givenBack; // for good; a late copy of the give-back must meet no newer commit
   private boolean seeking; // a seek has begun and is not complete
   private long seekOffset = NONE; // target of that seek, once resolved
   private final Credit credit = new Credit();
@@ -195,7 +196,10 @@ final class OwnedPartition {
    * then commit {@link #nextOffset} itself.
    */
   boolean canCommitSkipped() {
-    return phase == Phase.READING && committedOffset >= skippedFrom && committedOffset < nextOffset;
+    return phase == Phase.READING
+        && !givenBack
+        && committedOffset >= skippedFrom
+        && committedOffset < nextOffset;
   }
 
   /** Records the high watermark that the leader reported. */
@@ -265,6 +269,7 @@ final class OwnedPartition {
         && promised == null
         && !paused
         && !halted
+        && !givenBack
         && !seeking
         && (!credit.isGranted() || credit.isOpen());
   }
@@ -315,6 +320,11 @@ final class OwnedPartition {
   void halt() {
     halted = true;
     seeking = false;
+  }
+
+  /** Stops reading for the rest of this stream. */
+  void giveBack() {
+    givenBack = true;
   }
 
   /** Starts a seek whose offset is not resolved yet. */

@@ -30,6 +30,7 @@ final class ProgressReporter {
   private long activeNanos;
   private long idleSentNanos;
   private boolean groupPaused;
+  private boolean saysStalled; // by the client's last heartbeat
 
   ProgressReporter(
       SessionContext context, RecordSender sender, NavigableMap<Long, OwnedPartition> partitions) {
@@ -48,6 +49,10 @@ final class ProgressReporter {
   /** Notes that the client has sent a message. */
   void clientActive() {
     activeNanos = context.nanoTime();
+  }
+
+  void heartbeat(boolean isStalled) {
+    saysStalled = isStalled;
   }
 
   /** Sends due progress messages while the client reads. Called a few times a second. */
@@ -116,12 +121,12 @@ final class ProgressReporter {
     partitions.values().forEach(OwnedPartition::forgetReport);
   }
 
-  /** Whether the client has uncommitted records and has been silent for too long. */
+  /** Whether the client says so, or has uncommitted records and has been inactive for too long. */
   boolean isStalled() {
-    return isSilentFor(STALLED_NANOS) || isBeyondLimit();
+    return saysStalled || isSilentFor(STALLED_NANOS) || isBeyondLimit();
   }
 
-  /** Whether that silence exceeds the stall limit that the client set. */
+  /** Whether that inactivity exceeds the stall limit that the client set. */
   boolean isBeyondLimit() {
     long limitMs = context.options().getStallLimitMs();
     return limitMs > 0 && isSilentFor(TimeUnit.MILLISECONDS.toNanos(limitMs));

@@ -30,6 +30,7 @@ import dev.almadia.internal.v1.OpenInPartitionsResponse;
 import dev.almadia.internal.v1.OpeningServiceGrpc;
 import dev.almadia.internal.v1.PartitionOpening;
 import dev.almadia.internal.v1.SealedPartition;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FenceProducerRequest;
 import dev.almadia.v1.FenceProducerResponse;
 import dev.almadia.v1.OpenProducerRequest;
@@ -56,6 +57,9 @@ import java.util.stream.IntStream;
  *
  * <p>Two openings never share an epoch in a partition. A successful opening has the same epoch in
  * all partitions.
+ *
+ * <p>A new transient producer has no earlier instance and no records. So its opening may skip the
+ * partitions without a leader, and its streams repeat it there before their first batch.
  */
 public final class OpenProducerHandler {
   /** Most epochs that one call tries while others keep opening the same producer. */
@@ -124,7 +128,14 @@ public final class OpenProducerHandler {
         checkPartitions(topic, partitions),
         ok ->
             inGrowthCount(topic, partitions, firstTry(request), call)
-                .thenCompose(first -> new EpochAttempts(topic, partitions, first, call).run()));
+                .thenCompose(
+                    first ->
+                        new EpochAttempts(topic, partitions, first, call, maySkip(request)).run()));
+  }
+
+  private static boolean maySkip(OpenProducerRequest request) {
+    return request.getSkipUnavailable()
+        && request.getProducerId().startsWith(ProducerClaim.TRANSIENT);
   }
 
   /**
@@ -162,12 +173,21 @@ public final class OpenProducerHandler {
                 topic.partitions().size())
             .boxed()
             .toList();
+    return inherit(topic, opening, added, call);
+  }
+
+  /**
+   * Repeats an opening in partitions that it has not reached. One that may have evicted the
+   * producer ignores it, and refuses its writes.
+   */
+  CompletableFuture<?> inherit(
+      TopicImage topic, ProducerEpochEntry opening, List<Integer> partitions, CallContext call) {
     return LeaderFanOut.start(
             new LeaderFanOut.Asker(
                 broker, Hop.PROXY, call.context(), leaders.budget(call.deadline())),
-            added.size(),
+            partitions.size(),
             new InPartitions(
-                topic, added, requestOf(topic, opening).setInherited(true).build(), call))
+                topic, partitions, requestOf(topic, opening).setInherited(true).build(), call))
         .thenAccept(answers -> answers.forEach(Decision::require));
   }
 
@@ -269,11 +289,17 @@ public final class OpenProducerHandler {
     private final List<Integer> partitions;
     private final CallContext call;
     private final RetryBudget budget;
+    private final boolean maySkip;
     private ProducerEpochEntry opening;
     private int epochsTried;
 
     private EpochAttempts(
-        TopicImage topic, List<Integer> partitions, ProducerEpochEntry opening, CallContext call) {
+        TopicImage topic,
+        List<Integer> partitions,
+        ProducerEpochEntry opening,
+        CallContext call,
+        boolean maySkip) {
+      this.maySkip = maySkip;
       this.topic = topic;
       this.partitions = partitions;
       this.opening = opening;
@@ -303,8 +329,16 @@ public final class OpenProducerHandler {
       int firstCount = topic.partitionsAt(EpochGrowthCounts.first(opening.epoch()));
       long othersEpoch = 0;
       BrokerError refusal = null;
-      for (Decision<PartitionOpening> answer : answers) {
-        if (answer.isRefused()) {
+      boolean skips = maySkip && isNew(answers);
+      for (int item = 0; item < answers.size(); item++) {
+        Decision<PartitionOpening> answer = answers.get(item);
+        if (answer.isRefused() && skips && isUnavailable(answer.error())) {
+          response
+              .addPositionsBuilder()
+              .setPartition(partitions.get(item))
+              .setLastOffset(-1)
+              .setSkipped(true);
+        } else if (answer.isRefused()) {
           refusal = answer.error();
         } else {
           othersEpoch = Math.max(othersEpoch, answer.value().getCurrentEpoch());
@@ -321,6 +355,23 @@ public final class OpenProducerHandler {
       }
       meters.opened();
       return CompletableFuture.completedFuture(response.build());
+    }
+
+    /** Whether some partitions have answered, and none of them has a record of the producer. */
+    private static boolean isNew(List<Decision<PartitionOpening>> answers) {
+      return answers.stream()
+              .filter(answer -> !answer.isRefused())
+              .mapToLong(answer -> answer.value().getPosition().getLastSequence())
+              .max()
+              .orElse(-1)
+          == 0;
+    }
+
+    private static boolean isUnavailable(BrokerError error) {
+      return !GrowthSeals.isStale(error)
+          && (error.reason() == ErrorReason.ERROR_REASON_NO_LEADER
+              || error.reason() == ErrorReason.ERROR_REASON_NOT_LEADER
+              || error.reason() == ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN);
     }
 
     private CompletableFuture<OpenProducerResponse> tryAbove(long othersEpoch) {

@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.EpochGrowthCounts;
 import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
+import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.TopicLookup;
@@ -18,7 +19,11 @@ import dev.almadia.internal.v1.OpaqueProduceStreamOpen;
 import dev.almadia.v1.OpenProducerRequest;
 import dev.almadia.v1.ProduceStreamOpened;
 import dev.almadia.v1.ProducerPosition;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +37,14 @@ public final class ProduceStreamOpener {
    * @param topic the topic as it was
    * @param numbering how its batches follow each other, null if the producer has no name
    * @param answer what the client hears of it, but for the window
+   * @param skipped the partitions in which the producer must be opened before a write. Only one
+   *     batch is routed at a time, so this needs no lock
    */
   record Opened(
-      TopicImage topic, @Nullable StreamNumbering numbering, ProduceStreamOpened answer) {}
+      TopicImage topic,
+      @Nullable StreamNumbering numbering,
+      ProduceStreamOpened answer,
+      Set<Integer> skipped) {}
 
   private final TopicLookup topics;
   private final OpenProducerHandler openings;
@@ -60,6 +70,26 @@ public final class ProduceStreamOpener {
                             : raise(topic, request, call)));
   }
 
+  /** Opens the stream's producer in those of these partitions that its opening has skipped. */
+  CompletableFuture<?> openSkipped(
+      Opened stream, TopicImage topic, List<BatchParts.Part> parts, CallContext call) {
+    List<Integer> due =
+        parts.stream()
+            .map(BatchParts.Part::partition)
+            .filter(stream.skipped()::contains)
+            .distinct()
+            .toList();
+    StreamNumbering numbering = stream.numbering();
+    if (due.isEmpty() || numbering == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    long epoch = stream.answer().getProducerEpoch();
+    // The opening's session is not known here. Only its own retries compare it, and they are over.
+    return openings
+        .inherit(topic, new ProducerEpochEntry(numbering.producerId(), epoch, epoch), due, call)
+        .thenRun(() -> due.forEach(stream.skipped()::remove));
+  }
+
   private static Decision<Ok> check(OpaqueProduceStreamOpen request) {
     String id = request.getProducerId();
     long epoch = request.getProducerEpoch();
@@ -73,6 +103,14 @@ public final class ProduceStreamOpener {
               "open.producer_epoch",
               String.valueOf(epoch),
               "must not be negative, and needs a producer_id"));
+    }
+    if (request.getSkippedPartitionsCount() > 0
+        && (epoch == 0 || !id.startsWith(ProducerClaim.TRANSIENT))) {
+      return Decision.refuse(
+          Errors.invalid(
+              "open.skipped_partitions",
+              request.getSkippedPartitionsCount() + " partitions",
+              "needs a transient producer_id and its producer_epoch"));
     }
     return request.getPartitionsCount() > 0 && (id.isEmpty() || epoch > 0)
         ? Decision.refuse(
@@ -115,7 +153,10 @@ public final class ProduceStreamOpener {
         request.getProducerId().isEmpty()
             ? null
             : StreamNumbering.attached(owner(topic, request, epoch)),
-        answer.build());
+        answer.build(),
+        request.getSkippedPartitionsList().stream()
+            .filter(partition -> partition >= 0 && partition < topic.partitions().size())
+            .collect(Collectors.toCollection(HashSet::new)));
   }
 
   private CompletableFuture<Opened> raise(
@@ -124,6 +165,7 @@ public final class ProduceStreamOpener {
         OpenProducerRequest.newBuilder()
             .setProducerId(request.getProducerId())
             .addAllPartitions(request.getPartitionsList())
+            .setSkipUnavailable(request.getSkipUnavailable())
             .build();
     return openings
         .open(topic, opening, call)
@@ -141,7 +183,11 @@ public final class ProduceStreamOpener {
                   answer(topic)
                       .setProducerEpoch(epoch)
                       .addAllPositions(opened.getPositionsList())
-                      .build());
+                      .build(),
+                  opened.getPositionsList().stream()
+                      .filter(ProducerPosition::getSkipped)
+                      .map(ProducerPosition::getPartition)
+                      .collect(Collectors.toCollection(HashSet::new)));
             });
   }
 }

@@ -95,7 +95,29 @@ final class StreamRouting {
     int growthCount = isByKey ? topic.growthCount() : request.growthCount();
     streaming
         .router()
-        .route(request, call, parts -> next.accept(new Routed(topic, growthCount, parts)));
+        .route(
+            request,
+            call,
+            parts -> openSkipped(stream, new Routed(topic, growthCount, parts), next));
+  }
+
+  /** Passes the batch on once its producer is open in all its partitions. */
+  private void openSkipped(
+      ProduceStreamOpener.Opened stream, Routed routed, Consumer<Routed> next) {
+    if (stream.skipped().isEmpty() || routed.parts().isRefused()) {
+      next.accept(routed);
+      return;
+    }
+    Async.whenDone(
+        streaming.opener().openSkipped(stream, routed.topic(), routed.parts().value(), call),
+        opened -> next.accept(routed),
+        error ->
+            next.accept(
+                new Routed(
+                    routed.topic(),
+                    routed.growthCount(),
+                    // No later batch has been read.
+                    Decision.refuse(error.with("later_batches_in_doubt", "")))));
   }
 
   static Decision<Ok> takeSequences(

@@ -133,4 +133,15 @@ class MemberCommandsTest {
     }
     return result.build();
   }
+
+  @Test
+  void aGiveBackCancelsTheWaitingCommitOfItsPartition() {
+    commit("a", offset(1, 30), offset(2, 5));
+    commit("b", offset(1, 10).toBuilder().setGivesBack(true).build());
+
+    GroupCommand command = commands.next();
+
+    assertThat(offsets(command)).containsExactly("1:10", "2:5");
+    assertThat(command.getCommit().getOffsets(0).getGivesBack()).isTrue();
+  }
 }

@@ -11,16 +11,19 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.OpenProducerRequest;
 import dev.almadia.v1.OpenProducerResponse;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.ProduceStreamOpen;
 import dev.almadia.v1.ProducerPosition;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
+import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.WriteOutcome;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
@@ -237,6 +240,43 @@ class OpenProducerTest {
       refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, () -> open(cluster, 1, "p", 1, 1));
       refused(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND, () -> open(cluster, 1, "p", 3));
       refused(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND, () -> open(cluster, 1, "p", -1));
+    }
+  }
+
+  @Test
+  void aNewTransientProducerOpensAPartitionWithoutLeaderAtItsFirstBatchThere() throws Exception {
+    try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
+      CreateTopicRequest.Builder create = CreateTopicRequest.newBuilder();
+      create.getTopicBuilder().setTopic("orders").setPartitions(2).setReplicationFactor(1);
+      create.addAssignmentsBuilder().addBrokerIds(1);
+      create.addAssignmentsBuilder().addBrokerIds(3);
+      var unused = TopicServiceGrpc.newBlockingStub(cluster.channel(1)).createTopic(create.build());
+      cluster.stop(3);
+      var opening = ProduceStreamOpen.newBuilder().setProducerId("~new").setSkipUnavailable(true);
+      NamedStream first = NamedStream.open(cluster, 1, opening);
+      var opened = first.awaitOpened();
+      assertThat(opened.getPositionsList())
+          .extracting(ProducerPosition::getSkipped)
+          .containsExactly(false, true);
+      first.awaitAck(first.send(NamedStream.batch(1, 2).setPartition(0)));
+      first.send(NamedStream.batch(1, 2).setPartition(1));
+      assertThat(first.awaitRefusal(ErrorReason.ERROR_REASON_NO_LEADER))
+          .containsEntry("later_batches_in_doubt", "");
+      NamedStream.open(cluster, 1, opening).awaitRefusal(ErrorReason.ERROR_REASON_NO_LEADER);
+
+      cluster.start(3);
+      cluster.awaitSettled();
+      opening = ProduceStreamOpen.newBuilder().setProducerId("~other").setSkipUnavailable(true);
+      assertThat(NamedStream.open(cluster, 1, opening).awaitOpened().getPositionsList())
+          .noneMatch(ProducerPosition::getSkipped);
+      opening.setProducerId("~new").setProducerEpoch(opened.getProducerEpoch());
+      for (WriteOutcome outcome :
+          List.of(WriteOutcome.WRITE_OUTCOME_APPLIED, WriteOutcome.WRITE_OUTCOME_DUPLICATE)) {
+        NamedStream next = NamedStream.open(cluster, 1, opening.clone().addSkippedPartitions(1));
+        assertThat(next.awaitAck(next.send(NamedStream.batch(1, 2).setPartition(1))))
+            .extracting(PartitionResult::getOutcome)
+            .containsExactly(outcome);
+      }
     }
   }
 }

@@ -114,7 +114,9 @@ public enum Feature {
   /** A quota can take the limits that it does not set from the default quota. */
   QUOTA_DEFAULTS("quota-defaults", 4),
   /** Groups, transactional ids, queues and schemas record the principal that they belong to. */
-  OWNERS("owners", 4);
+  OWNERS("owners", 4),
+  /** An at-most-once member can lower the committed offset to its first unprocessed record. */
+  GIVE_BACKS("give-backs", 5);
 
   private final String apiName;
   private final int level;
