@@ -115,7 +115,9 @@ public final class AlmadiaException extends RuntimeException {
               || (reason.isEmpty()
                   && (code == Status.Code.DEADLINE_EXCEEDED
                       || code == Status.Code.CANCELLED
-                      || code == Status.Code.UNKNOWN));
+                      || code == Status.Code.UNKNOWN
+                      // A proxy resets the stream like this when its broker dies.
+                      || (code == Status.Code.INTERNAL && !isStranger())));
     };
   }
 

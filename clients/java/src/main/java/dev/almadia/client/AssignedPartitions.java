@@ -8,6 +8,7 @@ import dev.almadia.v1.ConsumeCommit;
 import dev.almadia.v1.ConsumeCommitted;
 import dev.almadia.v1.ConsumeCredit;
 import dev.almadia.v1.ConsumeDataLoss;
+import dev.almadia.v1.ConsumeOpened;
 import dev.almadia.v1.ConsumePartitionError;
 import dev.almadia.v1.ConsumePause;
 import dev.almadia.v1.ConsumeProgress;
@@ -23,6 +24,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -53,7 +55,7 @@ final class AssignedPartitions {
   /** Most partitions in one commit; the rest goes with the next one. */
   static final int COMMIT_MAX = 5_000;
 
-  private static final long GIVE_BACK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long CREDIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ConsumerOptions options;
   private final boolean isPolled;
@@ -74,6 +76,12 @@ final class AssignedPartitions {
   /** Send time of each pending commit, by commit id; System.nanoTime. */
   private final Map<Long, Long> commitNanos = new HashMap<>();
 
+  /** The ids of the pending commits that give records back. */
+  private final Set<Long> giveBackIds = new HashSet<>();
+
+  /** The partitions whose onRevoke has not begun. */
+  private final Map<TopicPartition, OwnedPartition> revocations = new LinkedHashMap<>();
+
   /** Failures that the next polls throw. */
   private final Deque<AlmadiaException> failures = new ArrayDeque<>();
 
@@ -85,10 +93,13 @@ final class AssignedPartitions {
   /** The answer that refused a transaction. The broker ends the stream after it. */
   private @Nullable ConsumeCommitted refusal;
 
+  /** Whether the broker gives each assigned partition its first credit. */
+  private boolean hasPartitionCredit;
+
   private long owedBytes;
   private long lastCommitId;
   private long committedNanos = System.nanoTime();
-  private long givenBackNanos = System.nanoTime();
+  private long creditedNanos = System.nanoTime();
 
   AssignedPartitions(ConsumerContext context, CallbackQueue callbacks, ConsumerLog log) {
     this.log = log;
@@ -96,10 +107,9 @@ final class AssignedPartitions {
     this.isPolled = context.isPolled();
     this.listener = options.listener();
     this.callbacks = callbacks;
-    this.shareBytes = options.bufferBytes() / (options.threads() + 1);
+    this.shareBytes = options.partitionBytes();
     // What the application commits goes at once, and again if its stream broke.
-    this.commitPauseNanos =
-        options.isManual() ? GIVE_BACK_NANOS : options.commitInterval().toNanos();
+    this.commitPauseNanos = options.isManual() ? CREDIT_NANOS : options.commitInterval().toNanos();
   }
 
   /** The partitions, in the order in which they came. */
@@ -139,8 +149,9 @@ final class AssignedPartitions {
   // What the broker says.
 
   /** Switches to a new stream, which has no credit yet. */
-  void connected(ConsumeConnection opened) {
+  void connected(ConsumeConnection opened, ConsumeOpened answer) {
     stream = opened;
+    hasPartitionCredit = answer.getPartitionCreditBytes() > 0;
     owedBytes = 0;
     credit(0, options.bufferBytes(), RECORDS_MAX);
   }
@@ -149,6 +160,7 @@ final class AssignedPartitions {
   void disconnected() {
     stream = null;
     commitNanos.clear();
+    giveBackIds.clear();
     owned.values().forEach(OwnedPartition::disconnected);
     if (options.isExactlyOnce()) {
       // Only the next assignment tells whether the last transaction was committed.
@@ -159,7 +171,7 @@ final class AssignedPartitions {
   void assigned(ConsumeAssigned assigned) {
     TopicPartition source = assigned.getSource();
     OwnedPartition known = owned.get(source);
-    if (known != null && !assigned.getResumed()) {
+    if (known != null && (!assigned.getResumed() || isReset(known, assigned))) {
       lose(known);
       known = null;
     }
@@ -174,13 +186,20 @@ final class AssignedPartitions {
     bySession.put(known.sessionId(), known);
     known.from = stream;
     known.sawEnd(assigned.getHighWatermark());
-    credit(known.sessionId(), shareBytes, RECORDS_MAX);
+    if (!hasPartitionCredit) {
+      credit(known.sessionId(), shareBytes, RECORDS_MAX);
+    }
     if (known.isHeld()) {
       send(
           ConsumeRequest.newBuilder()
               .setPause(ConsumePause.newBuilder().addPartitionSessionIds(known.sessionId())));
     }
     settle(known);
+  }
+
+  /** Whether an operator has set the offset back while the consumer was disconnected. */
+  private boolean isReset(OwnedPartition known, ConsumeAssigned assigned) {
+    return !options.isAtMostOnce() && known.mark.isResetTo(assigned.getStartOffset());
   }
 
   void records(OpaqueConsumeRecords records) {
@@ -193,7 +212,7 @@ final class AssignedPartitions {
         callbacks.add(() -> log.missedDeletes(partition.source));
         callbacks.add(() -> listener.deletesMissed(partition.source));
       }
-      giveBack(partition, partition.add(records, from));
+      returnCredit(partition, partition.add(records, from));
       line(partition);
     }
   }
@@ -209,6 +228,13 @@ final class AssignedPartitions {
       long nanos = System.nanoTime() - sentNanos;
       callbacks.add(() -> listener.committed(options.membership().getGroup(), nanos));
     }
+    if (giveBackIds.remove(committed.getCommitId())) {
+      committed.getResultsList().stream()
+          .filter(CommitResult::hasFailure)
+          .map(one -> AlmadiaException.ofPart(one.getFailure(), Outcome.NOT_APPLIED, "Commit", ""))
+          .forEach(why -> callbacks.add(() -> log.notGivenBack(why)));
+      return;
+    }
     for (CommitResult result : committed.getResultsList()) {
       OwnedPartition partition = bySession.get(result.getPartitionSessionId());
       if (partition != null) {
@@ -221,8 +247,16 @@ final class AssignedPartitions {
   void revoking(long sessionId) {
     OwnedPartition partition = bySession.get(sessionId);
     if (partition != null) {
-      giveBack(partition, partition.revoke(stream));
+      returnCredit(partition, partition.revoke(stream));
+      awaitOnRevoke(partition);
       settle(partition);
+    }
+  }
+
+  private void awaitOnRevoke(OwnedPartition partition) {
+    if (options.onRevoke() != null && !partition.awaitsOnRevoke && !partition.isReleased) {
+      partition.awaitsOnRevoke = true;
+      revocations.put(partition.source, partition);
     }
   }
 
@@ -258,7 +292,7 @@ final class AssignedPartitions {
       settle(partition);
       return;
     }
-    giveBack(partition, partition.stick(stream));
+    returnCredit(partition, partition.stick(stream));
     tellStopped(
         partition,
         partition.givenOffset(),
@@ -290,9 +324,39 @@ final class AssignedPartitions {
    */
   void finish(OwnedPartition partition, long nextOffset) {
     partition.workedOffset = nextOffset;
-    giveBack(partition, partition.finish(nextOffset, stream));
+    returnCredit(partition, partition.finish(nextOffset, stream));
     settle(partition);
     line(partition);
+  }
+
+  /** Takes a partition whose onRevoke is due; null if none. {@link #onRevokeEnded} follows. */
+  @Nullable OwnedPartition nextRevocation() {
+    for (OwnedPartition partition : revocations.values()) {
+      if (!partition.isBusy()) {
+        return revocations.remove(partition.source);
+      }
+    }
+    return null;
+  }
+
+  void onRevokeEnded(OwnedPartition partition) {
+    partition.awaitsOnRevoke = false;
+    if (owns(partition)) {
+      settle(partition);
+    }
+  }
+
+  /** Before the consumer closes: takes the partitions whose onRevoke has yet to run. */
+  Set<TopicPartition> takeRevocations() {
+    owned.values().forEach(this::awaitOnRevoke);
+    Set<TopicPartition> all = new LinkedHashSet<>(revocations.keySet());
+    revocations.clear();
+    return all;
+  }
+
+  /** The partitions that a failure has stopped. */
+  List<TopicPartition> failed() {
+    return owned.values().stream().filter(one -> one.hasFailed).map(one -> one.source).toList();
   }
 
   /** Stops a partition until the application resumes it or seeks. */
@@ -302,6 +366,7 @@ final class AssignedPartitions {
   }
 
   private void tellStopped(OwnedPartition partition, long offset, Throwable failure) {
+    partition.hasFailed = true;
     if (isPolled && failure instanceof AlmadiaException known && failures.size() < FAILURES_MAX) {
       failures.add(known);
     }
@@ -324,7 +389,7 @@ final class AssignedPartitions {
   }
 
   private void hold(OwnedPartition partition, long freeBytes) {
-    giveBack(partition, freeBytes);
+    returnCredit(partition, freeBytes);
     send(
         ConsumeRequest.newBuilder()
             .setPause(ConsumePause.newBuilder().addPartitionSessionIds(partition.sessionId())));
@@ -335,7 +400,7 @@ final class AssignedPartitions {
   }
 
   void seek(OwnedPartition partition, Position position) {
-    goOn(partition, () -> giveBack(partition, partition.seek(position, stream)));
+    goOn(partition, () -> returnCredit(partition, partition.seek(position, stream)));
   }
 
   /** Sends the seek before the resume, so that no records arrive from the old position. */
@@ -361,16 +426,48 @@ final class AssignedPartitions {
                       .setPartitionSessionId(partition.sessionId())
                       .setPosition(position)));
     }
-    boolean isDone =
-        !partition.isBusy()
-            && (!options.isManual() || options.isAtMostOnce() || partition.isCommitted());
-    if (partition.isRevoking() && isDone && !partition.isReleased && stream != null) {
+    if (partition.isRevoking() && isDone(partition) && !partition.isReleased && stream != null) {
+      giveBack(List.of(partition));
       partition.isReleased = true;
       boolean unused = commit(List.of(partition));
       send(
           ConsumeRequest.newBuilder()
               .setRevokeDone(
                   ConsumeRevokeDone.newBuilder().addPartitionSessionIds(partition.sessionId())));
+    }
+  }
+
+  /** Without an onRevoke, nothing tells an application to commit, so its next commit is awaited. */
+  private boolean isDone(OwnedPartition partition) {
+    boolean awaitsCommit =
+        options.isExactlyOnce()
+            || (options.isManual() && !options.isAtMostOnce() && options.onRevoke() == null);
+    return !partition.isBusy()
+        && !partition.awaitsOnRevoke
+        && (!awaitsCommit || partition.isCommitted());
+  }
+
+  /** At most once: lowers the committed offsets to the records that the application has not got. */
+  void giveBack(List<OwnedPartition> partitions) {
+    if (!options.isAtMostOnce() || stream == null) {
+      return;
+    }
+    List<SessionOffset> offsets =
+        partitions.stream()
+            .filter(one -> one.from == stream && !one.isReleased)
+            .map(
+                one ->
+                    SessionOffset.newBuilder()
+                        .setPartitionSessionId(one.sessionId())
+                        .setNextOffset(one.unhandedOffset())
+                        .build())
+            .toList();
+    for (int first = 0; first < offsets.size(); first += COMMIT_MAX) {
+      sendCommit(
+          ConsumeCommit.newBuilder()
+              .setGivesBack(true)
+              .addAllOffsets(offsets.subList(first, Math.min(offsets.size(), first + COMMIT_MAX))));
+      giveBackIds.add(lastCommitId);
     }
   }
 
@@ -390,9 +487,9 @@ final class AssignedPartitions {
       committedNanos = now;
       boolean unused = commit(owned.values());
     }
-    if (now - givenBackNanos >= GIVE_BACK_NANOS) {
-      givenBackNanos = now;
-      owned.values().forEach(partition -> giveBack(partition, 0, 1));
+    if (now - creditedNanos >= CREDIT_NANOS) {
+      creditedNanos = now;
+      owned.values().forEach(partition -> returnCredit(partition, 0, 1));
     }
   }
 
@@ -406,7 +503,7 @@ final class AssignedPartitions {
     ConsumeCommit.Builder commit = ConsumeCommit.newBuilder();
     for (OwnedPartition partition : partitions) {
       if (!options.isManual()) {
-        partition.mark.want(partition.workedOffset);
+        partition.mark.want(partition.committable(partition.workedOffset));
       }
       if (partition.mark.isDue(partition.reachOffset())
           && partition.from == stream
@@ -489,11 +586,11 @@ final class AssignedPartitions {
     refusal = null;
   }
 
-  private void giveBack(OwnedPartition partition, long freeBytes) {
-    giveBack(partition, freeBytes, shareBytes / PARTS);
+  private void returnCredit(OwnedPartition partition, long freeBytes) {
+    returnCredit(partition, freeBytes, shareBytes / PARTS);
   }
 
-  private void giveBack(OwnedPartition partition, long freeBytes, long fromBytes) {
+  private void returnCredit(OwnedPartition partition, long freeBytes, long fromBytes) {
     partition.owedBytes += freeBytes;
     owedBytes += freeBytes;
     if (partition.owedBytes >= fromBytes && partition.from == stream) {
@@ -552,6 +649,7 @@ final class AssignedPartitions {
   }
 
   private void lose(OwnedPartition partition) {
+    awaitOnRevoke(partition);
     remove(partition);
     callbacks.add(() -> listener.lost(partition.source));
   }

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -151,6 +152,16 @@ final class BrokerConnections implements AutoCloseable {
       used = targets.get(current.get());
     }
     return awake(used);
+  }
+
+  /** A bootstrap broker by chance, so that the long streams of many clients spread. */
+  Target any() {
+    return after(targets.get(ThreadLocalRandom.current().nextInt(targets.size())));
+  }
+
+  /** The bootstrap broker to try after this one. */
+  Target after(Target target) {
+    return awake(targets.get(next(target, List.of())));
   }
 
   /**

@@ -63,6 +63,11 @@ final class CommitState {
     }
   }
 
+  /** Whether the group's offset was set back below one that the broker has confirmed. */
+  boolean isResetTo(long startOffset) {
+    return startOffset < committedOffset;
+  }
+
   boolean isCommitted(long offset) {
     return committedOffset >= offset;
   }

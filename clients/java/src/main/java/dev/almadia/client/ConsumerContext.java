@@ -28,6 +28,9 @@ record ConsumerContext(
    */
   static final int PROGRESS_INTERVAL_MS = 1_500;
 
+  /** With the default resume window, a dead machine's partitions move within Kafka's 45 s. */
+  private static final int SESSION_TIMEOUT_MS = 40_000;
+
   /**
    * The open message for all streams. The client generates a missing member id itself: with a
    * broker-assigned id, a lost response would leave an orphaned member.
@@ -38,6 +41,10 @@ record ConsumerContext(
     if (opening.getProgressIntervalMs() == 0) {
       opening.setProgressIntervalMs(PROGRESS_INTERVAL_MS);
     }
+    if (opening.getSessionTimeoutMs() == 0) {
+      opening.setSessionTimeoutMs(SESSION_TIMEOUT_MS);
+    }
+    opening.setPartitionCreditBytes(options.partitionBytes());
     return opening.getMemberId().isEmpty()
         ? opening.setMemberId(ProducerContext.randomName()).build()
         : opening.build();

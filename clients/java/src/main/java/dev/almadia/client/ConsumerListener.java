@@ -27,7 +27,10 @@ public interface ConsumerListener {
    */
   default void assigned(TopicPartition partition, long nextOffset) {}
 
-  /** A partition was handed to another member, after all its processed records were committed. */
+  /**
+   * A partition has been handed to another member. To store and commit before that, use {@link
+   * ConsumerOptions#withOnRevoke}.
+   */
   default void revoked(TopicPartition partition) {}
 
   /**

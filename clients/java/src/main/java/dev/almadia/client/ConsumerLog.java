@@ -2,6 +2,7 @@
 package dev.almadia.client;
 
 import dev.almadia.v1.TopicPartition;
+import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /** Logs why a consumer makes no progress, and what to do. Thread-safe. */
@@ -27,6 +28,27 @@ final class ConsumerLog {
     } else {
       failures.warn(what, what + ", because its handler threw. " + remedy, failure);
     }
+  }
+
+  void stillStopped(List<TopicPartition> partitions) {
+    TopicPartition first = partitions.get(0);
+    failures.write(
+        consumer
+            + " still has stopped partitions: "
+            + partitions.size()
+            + ", among them partition "
+            + first.getPartition()
+            + " of '"
+            + first.getTopic()
+            + "'. Their records wait until you call resume or seek",
+        null);
+  }
+
+  void notGivenBack(AlmadiaException why) {
+    failures.warn(
+        consumer + " could not give its unprocessed records back",
+        why,
+        "The next owner of their partition will not get them");
   }
 
   void retried(ConsumedRecord record, Throwable failure) {

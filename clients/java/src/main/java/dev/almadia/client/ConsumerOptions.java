@@ -6,9 +6,12 @@ import dev.almadia.v1.DeliveryMode;
 import dev.almadia.v1.Filter;
 import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.Position;
+import dev.almadia.v1.TopicPartition;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Settings of a {@link GroupConsumer}. Immutable.
@@ -22,6 +25,7 @@ import java.util.List;
  * @param retry if true, a handler that throws gets the same record again, with a backoff from 100
  *     ms to 30 s. If false, the partition stops at that record
  * @param listener receives assignment changes and failures
+ * @param onRevoke runs before a partition leaves the consumer; null for nothing
  */
 public record ConsumerOptions(
     ConsumeOpen membership,
@@ -30,7 +34,8 @@ public record ConsumerOptions(
     int pollRecords,
     Duration commitInterval,
     boolean retry,
-    ConsumerListener listener) {
+    ConsumerListener listener,
+    @Nullable Consumer<TopicPartition> onRevoke) {
   private static final long BUFFER_BYTES_MIN = 64L << 10;
   private static final long BUFFER_BYTES_MAX = 1L << 30;
   private static final int NAME_CHARS_MAX = 200;
@@ -49,6 +54,18 @@ public record ConsumerOptions(
         commitInterval.isZero()
             || (commitInterval.toMillis() >= 100 && commitInterval.toHours() < 2),
         "commitInterval: from 100 ms to below 2 h, or zero");
+  }
+
+  /** Creates options without {@code onRevoke}. */
+  public ConsumerOptions(
+      ConsumeOpen membership,
+      long bufferBytes,
+      int threads,
+      int pollRecords,
+      Duration commitInterval,
+      boolean retry,
+      ConsumerListener listener) {
+    this(membership, bufferBytes, threads, pollRecords, commitInterval, retry, listener, null);
   }
 
   private static void check(boolean holds, String rule) {
@@ -82,13 +99,21 @@ public record ConsumerOptions(
 
   private ConsumerOptions with(ConsumeOpen.Builder changed) {
     return new ConsumerOptions(
-        changed.build(), bufferBytes, threads, pollRecords, commitInterval, retry, listener);
+        changed.build(),
+        bufferBytes,
+        threads,
+        pollRecords,
+        commitInterval,
+        retry,
+        listener,
+        onRevoke);
   }
 
   /**
    * Sets a stable member id; the default is random. A consumer that rejoins with the same id within
    * the resume window gets its partitions back, even from another process. The id must be unique
-   * among the group's running consumers.
+   * among the group's running consumers. Such a consumer does not leave its group when it is
+   * closed, so its partitions wait for the resume window.
    */
   public ConsumerOptions withMemberId(String id) {
     check(!id.isEmpty() && id.length() <= NAME_CHARS_MAX, "memberId: 1 to 200 characters");
@@ -106,8 +131,9 @@ public record ConsumerOptions(
   }
 
   /**
-   * Selects at-most-once delivery. The broker commits before it sends, so no record is redelivered,
-   * even if it was never processed. The consumer does not commit.
+   * Selects at-most-once delivery. The broker commits before it sends, so no record reaches the
+   * application twice. A crash loses the buffered records. When a partition moves or the consumer
+   * is closed, they are given back to the group.
    */
   public ConsumerOptions withAtMostOnce() {
     return with(membership.toBuilder().setDelivery(DeliveryMode.DELIVERY_MODE_AT_MOST_ONCE));
@@ -121,6 +147,18 @@ public record ConsumerOptions(
   /** Sets how long the consumer may take to release a revoked partition; up to 1 h. */
   public ConsumerOptions withRevokeTimeout(Duration timeout) {
     return with(membership.toBuilder().setRevokeTimeoutMs(millis(timeout)));
+  }
+
+  /**
+   * Sets how long the broker may hear nothing of this process before the consumer counts as
+   * disconnected; 1 s to 1 h, and 40 s by default. A slow handler does not count, because
+   * heartbeats are sent in the background.
+   */
+  public ConsumerOptions withSessionTimeout(Duration timeout) {
+    check(
+        timeout.compareTo(Duration.ofSeconds(1)) >= 0 && timeout.compareTo(MEMBER_TIME_MAX) <= 0,
+        "sessionTimeout: 1 s to 1 h");
+    return with(membership.toBuilder().setSessionTimeoutMs(millis(timeout)));
   }
 
   private static int millis(Duration duration) {
@@ -149,44 +187,66 @@ public record ConsumerOptions(
   /** Sets the limit on buffered, unprocessed records. */
   public ConsumerOptions withBufferBytes(long bytes) {
     return new ConsumerOptions(
-        membership, bytes, threads, pollRecords, commitInterval, retry, listener);
+        membership, bytes, threads, pollRecords, commitInterval, retry, listener, onRevoke);
   }
 
   /** Sets how many partitions the handler processes concurrently. */
   public ConsumerOptions withThreads(int count) {
     return new ConsumerOptions(
-        membership, bufferBytes, count, pollRecords, commitInterval, retry, listener);
+        membership, bufferBytes, count, pollRecords, commitInterval, retry, listener, onRevoke);
   }
 
   /** Sets the maximum number of records per poll. */
   public ConsumerOptions withPollRecords(int records) {
     return new ConsumerOptions(
-        membership, bufferBytes, threads, records, commitInterval, retry, listener);
+        membership, bufferBytes, threads, records, commitInterval, retry, listener, onRevoke);
   }
 
   /** Sets the interval of automatic commits. */
   public ConsumerOptions withCommitInterval(Duration interval) {
     check(!interval.isZero(), "commitInterval: from 100 ms to below 2 h");
     return new ConsumerOptions(
-        membership, bufferBytes, threads, pollRecords, interval, retry, listener);
+        membership, bufferBytes, threads, pollRecords, interval, retry, listener, onRevoke);
   }
 
   /** Disables automatic commits. Only {@link GroupConsumer#commit} commits. */
   public ConsumerOptions withManualCommits() {
     return new ConsumerOptions(
-        membership, bufferBytes, threads, pollRecords, Duration.ZERO, retry, listener);
+        membership, bufferBytes, threads, pollRecords, Duration.ZERO, retry, listener, onRevoke);
   }
 
   /** Sets whether a handler that throws gets the same record again. */
   public ConsumerOptions withRetry(boolean on) {
     return new ConsumerOptions(
-        membership, bufferBytes, threads, pollRecords, commitInterval, on, listener);
+        membership, bufferBytes, threads, pollRecords, commitInterval, on, listener, onRevoke);
   }
 
   /** Sets the listener. */
   public ConsumerOptions withListener(ConsumerListener hears) {
     return new ConsumerOptions(
-        membership, bufferBytes, threads, pollRecords, commitInterval, retry, hears);
+        membership, bufferBytes, threads, pollRecords, commitInterval, retry, hears, onRevoke);
+  }
+
+  /**
+   * Sets a callback that runs before a partition leaves the consumer, so that it can store its work
+   * and call {@link GroupConsumer#commit}. The partition moves when the callback returns. It runs
+   * inside {@code poll}, on a handler's thread, or inside {@code close}, and never while a record
+   * of that partition is being processed. It also runs for a partition that is already lost, whose
+   * records can no longer be committed.
+   */
+  public ConsumerOptions withOnRevoke(Consumer<TopicPartition> callback) {
+    return new ConsumerOptions(
+        membership, bufferBytes, threads, pollRecords, commitInterval, retry, listener, callback);
+  }
+
+  /** The part of the buffer that one partition may fill. */
+  long partitionBytes() {
+    return bufferBytes / (threads + 1);
+  }
+
+  /** Whether the application chose the member id. */
+  boolean hasStableId() {
+    return !membership.getMemberId().isEmpty();
   }
 
   /** Whether the broker commits before it sends. */

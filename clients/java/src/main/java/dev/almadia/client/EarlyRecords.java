@@ -38,6 +38,11 @@ final class EarlyRecords {
     return waiting.isEmpty();
   }
 
+  /** Whether a record was sent by this System.nanoTime. */
+  boolean hasSentBy(long nanos) {
+    return waiting.stream().anyMatch(early -> early.sinceNanos() - nanos <= 0);
+  }
+
   /** Takes all out. */
   List<Early> takeAll() {
     List<Early> all = new ArrayList<>(waiting);

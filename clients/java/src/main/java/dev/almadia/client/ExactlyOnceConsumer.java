@@ -42,6 +42,9 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
   /** After this time a transaction takes no further records from the buffer. */
   private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** After this time it also leaves the rest of its present chunk, which is then read again. */
+  private static final long WORK_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   /** Refusals that the next transaction need not meet. A missing output topic fails its send. */
   private static final Set<String> PASSING_REASONS =
       Set.of(
@@ -72,9 +75,9 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
 
   /**
    * Runs one transaction: passes the available records to the handler, at most {@link
-   * ConsumerOptions#pollRecords}, and commits their offsets with the records that the handler sent.
-   * If the handler throws, nothing is committed, the exception reaches the caller, and the records
-   * come again.
+   * ConsumerOptions#pollRecords} and for about five seconds at most, and commits their offsets with
+   * the records that the handler sent. If the handler throws, nothing is committed, the exception
+   * reaches the caller, and the records come again.
    *
    * @param atMost maximum wait for the first record
    * @return the number of input records whose commit was confirmed. It is 0 if none came, if the
@@ -159,26 +162,34 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
     }
 
     private int gather(@Nullable Chunk first, Consumer<ConsumedRecord> handler) {
-      long endNanos = System.nanoTime() + GATHER_NANOS;
+      long beganNanos = System.nanoTime();
+      long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(output.begin().getTimeoutMs());
+      long workNanos = timeoutNanos == 0 ? WORK_NANOS : Math.min(WORK_NANOS, timeoutNanos / 4);
       int records = 0;
       Chunk chunk = first;
       while (chunk != null) {
-        handle(chunk, handler);
-        records += chunk.records().size();
+        records += handle(chunk, handler, beganNanos + workNanos);
         boolean isFull =
             records >= options.pollRecords()
                 || inputs.size() >= AssignedPartitions.COMMIT_MAX
-                || System.nanoTime() - endNanos >= 0;
+                || System.nanoTime() - beganNanos >= Math.min(GATHER_NANOS, workNanos);
         chunk = isFull ? null : take(options.pollRecords() - records, Duration.ZERO);
       }
       return records;
     }
 
-    private void handle(Chunk chunk, Consumer<ConsumedRecord> handler) {
+    /** Handles at least one record, and returns how many. A revocation ends it early too. */
+    private int handle(Chunk chunk, Consumer<ConsumedRecord> handler, long endNanos) {
       long startNanos = System.nanoTime();
       inputs.add(chunk.partition());
-      chunk.records().forEach(handler);
-      consumer.finish(chunk, startNanos);
+      int done = 0;
+      do {
+        handler.accept(chunk.records().get(done++));
+      } while (done < chunk.records().size()
+          && chunk.partition().isWanted()
+          && System.nanoTime() - endNanos < 0);
+      consumer.finish(chunk, done, startNanos);
+      return done;
     }
 
     private int commit(TransactionCalls.Handle handle, StagingWriter writer, int records) {

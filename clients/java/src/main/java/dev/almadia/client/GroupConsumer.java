@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -28,11 +29,8 @@ import org.jspecify.annotations.Nullable;
  *       next poll starts.
  * </ul>
  *
- * <p>Delivery is at least once: after a crash, processed but uncommitted records are delivered
- * again. Before a partition moves to another member, the consumer finishes and commits the current
- * record. A rebalance therefore causes no duplicates, unless it exceeds the revoke timeout. The
- * consumer reconnects indefinitely, and keeps its partitions if it succeeds within the resume
- * window.
+ * <p>Delivery is at least once by default. The manual's page "The client contract" says what an
+ * exception, a seek, a close, a revocation, a slow handler and a lost connection each do.
  *
  * <p>Thread-safe, except for {@link #poll}.
  */
@@ -40,7 +38,11 @@ public final class GroupConsumer implements AutoCloseable {
   /** How long a handler may work on the last record when the consumer is closed. */
   private static final Duration CLOSE_MAX = Duration.ofSeconds(30);
 
+  /** The brokers' default. */
+  private static final int REVOKE_TIMEOUT_MS = 30_000;
+
   private final ConsumerOptions options;
+  private final PollLimit pollLimit;
   private final GroupMembership membership;
   private final SafeTracer tracer;
   private final @Nullable HandlerThreads threads;
@@ -52,6 +54,11 @@ public final class GroupConsumer implements AutoCloseable {
 
   private GroupConsumer(ConsumerContext context, @Nullable RecordHandler handler) {
     this.options = context.options();
+    int revokeMs = options.membership().getRevokeTimeoutMs();
+    this.pollLimit =
+        new PollLimit(
+            options.pollRecords(),
+            TimeUnit.MILLISECONDS.toNanos(revokeMs == 0 ? REVOKE_TIMEOUT_MS : revokeMs));
     this.membership = new GroupMembership(context);
     this.tracer = context.tracer();
     this.threads =
@@ -106,7 +113,8 @@ public final class GroupConsumer implements AutoCloseable {
 
   /**
    * Returns the next records, all from one partition. Marks the previous poll's records as
-   * processed.
+   * processed, except those from the target of a {@link #seek} on. If the application is slow, it
+   * gets fewer records, so that it can finish them within the revoke timeout.
    *
    * @param atMost maximum wait
    * @return the records in order; empty on timeout, after close, or if the thread was interrupted
@@ -122,10 +130,12 @@ public final class GroupConsumer implements AutoCloseable {
     finishPolled();
     Instant start = Instant.now();
     try {
-      Chunk chunk = membership.take(options.pollRecords(), atMost);
+      Chunk chunk = membership.take(pollLimit.records(), atMost);
       if (chunk == null) {
         return List.of();
       }
+      OwnedPartition partition = chunk.partition();
+      partition.handedOffset = Math.max(partition.handedOffset, chunk.nextOffset());
       polled = new Polled(chunk, System.nanoTime());
       List<ConsumedRecord> records = List.copyOf(chunk.records());
       tracer.polled(group(), records, start);
@@ -140,22 +150,21 @@ public final class GroupConsumer implements AutoCloseable {
     Polled last = polled;
     polled = null;
     if (last != null) {
-      finish(last.chunk(), last.nanos());
+      int count = last.chunk().records().size();
+      pollLimit.processed(count, System.nanoTime() - last.nanos());
+      finish(last.chunk(), count, last.nanos());
     }
   }
 
-  /** Marks records as processed. Their processing began at {@code startNanos}. */
-  void finish(Chunk chunk, long startNanos) {
-    membership.locked(held -> held.finish(chunk.partition(), chunk.nextOffset()));
-    options
-        .listener()
-        .processed(
-            chunk.partition().source, chunk.records().size(), System.nanoTime() - startNanos);
+  /** Marks a chunk's first records as processed. Their processing began at {@code startNanos}. */
+  void finish(Chunk chunk, int count, long startNanos) {
+    membership.locked(held -> held.finish(chunk.partition(), chunk.offsetAfter(count)));
+    options.listener().processed(chunk.partition().source, count, System.nanoTime() - startNanos);
   }
 
   /**
    * Commits all processed records, including the last poll's, and waits until the commit is
-   * durable.
+   * durable. It does not pass the target of a {@link #seek}.
    *
    * @throws AlmadiaException COMMIT_STALE if another member now owns one of the partitions
    */
@@ -171,6 +180,7 @@ public final class GroupConsumer implements AutoCloseable {
           if (last != null) {
             offsets.put(last.chunk().partition(), last.chunk().nextOffset());
           }
+          offsets.replaceAll(OwnedPartition::committable);
           commit(held, offsets);
         });
     await(offsets);
@@ -250,6 +260,11 @@ public final class GroupConsumer implements AutoCloseable {
     return assigned().stream().map(partition -> partition.source).toList();
   }
 
+  /** The partitions that a failure has stopped until {@link #resume} or {@link #seek}. */
+  public List<TopicPartition> stoppedPartitions() {
+    return membership.asked(AssignedPartitions::failed);
+  }
+
   /**
    * The number of unprocessed records in the assigned partitions, by the last known high
    * watermarks.
@@ -273,8 +288,9 @@ public final class GroupConsumer implements AutoCloseable {
 
   /**
    * Moves the read position of a partition. The seek takes effect when the running handler call
-   * returns, or when the next poll starts. It commits nothing. To move committed offsets backward,
-   * use {@link GroupAdmin#resetOffsets}.
+   * returns, or when the next poll starts. Records from the target on no longer count as processed,
+   * so you can seek back to a record that has failed. It commits nothing. To move committed offsets
+   * backward, use {@link GroupAdmin#resetOffsets}.
    *
    * @throws IllegalArgumentException if the partition is not assigned to this consumer
    */
@@ -316,8 +332,8 @@ public final class GroupConsumer implements AutoCloseable {
 
   /**
    * Waits up to 30 s for running handler calls, commits the processed records, and leaves the
-   * group. The partitions are reassigned at once. The last poll's records are not committed: call
-   * {@link #commit} first if you have processed them.
+   * group. The partitions are reassigned at once, unless the member id is stable. The last poll's
+   * records are not committed: call {@link #commit} first if you have processed them.
    */
   @Override
   public void close() {
@@ -325,6 +341,8 @@ public final class GroupConsumer implements AutoCloseable {
     if (threads != null) {
       threads.close(CLOSE_MAX);
     }
+    // A commit in onRevoke must not count the last poll, at which the application may have failed.
+    polled = null;
     membership.close();
   }
 }

@@ -5,10 +5,12 @@ import dev.almadia.internal.v1.OpaqueConsumeRecords;
 import dev.almadia.internal.v1.OpaqueConsumeResponse;
 import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.GoingAway;
+import dev.almadia.v1.TopicPartition;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -56,6 +58,8 @@ final class GroupMembership implements ConsumeConnection.Listener {
   private final Duration timeout;
   private final ConsumeOpen opening;
   private final boolean hasRandomId;
+  private final boolean isPolled;
+  private final @Nullable Consumer<TopicPartition> onRevoke;
   private final long silenceNanos;
   private final ConsumerListener listener;
   private final CallbackQueue callbacks = new CallbackQueue();
@@ -69,7 +73,11 @@ final class GroupMembership implements ConsumeConnection.Listener {
 
   // All below: under the lock.
   private final AssignedPartitions assignment;
+  private final Heartbeats heartbeats;
   private @Nullable ConsumeConnection connection;
+
+  /** The broker of the last stream; null before the first. */
+  private BrokerConnections.@Nullable Target target;
 
   /** Whether the broker has accepted the current stream. */
   private boolean isJoined;
@@ -93,12 +101,16 @@ final class GroupMembership implements ConsumeConnection.Listener {
     this.timer = context.timer();
     this.timeout = context.timeout();
     this.opening = context.opening();
-    this.hasRandomId = context.options().membership().getMemberId().isEmpty();
+    this.hasRandomId = !context.options().hasStableId();
+    this.isPolled = context.isPolled();
+    this.onRevoke = context.options().onRevoke();
     this.silenceNanos =
         TimeUnit.MILLISECONDS.toNanos((long) SILENT_INTERVALS * opening.getProgressIntervalMs());
     this.listener = context.options().listener();
     this.log = new ConsumerLog(opening.getGroup(), brokers.clock());
     this.assignment = new AssignedPartitions(context, callbacks, log);
+    this.heartbeats =
+        new Heartbeats(assignment::failed, failed -> callbacks.add(() -> log.stillStopped(failed)));
     this.ticker = Timers.repeat(timer, this::tick, TICK_MS);
   }
 
@@ -151,7 +163,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
 
   /**
    * Takes records of a partition that nobody works on; {@link AssignedPartitions#finish} follows.
-   * Blocks until there are some.
+   * Blocks until there are some, and runs the application's onRevoke meanwhile.
    *
    * @return null if the time is over, or the consumer is being closed
    * @throws AlmadiaException if the consumer has ended, or a partition has stopped and it is polled
@@ -161,29 +173,56 @@ final class GroupMembership implements ConsumeConnection.Listener {
     long leftNanos = atMost.toNanos();
     while (true) {
       OwnedPartition partition;
-      OpaqueConsumeRecords message;
-      Reading reading;
+      OpaqueConsumeRecords message = null;
+      Reading reading = null;
       lock.lock();
       try {
-        checkNotEnded();
-        partition = assignment.nextReady();
-        while (partition == null && !isClosing && leftNanos > 0) {
-          leftNanos = changed.awaitNanos(leftNanos);
+        while (true) {
           checkNotEnded();
+          if (isClosing) {
+            return null;
+          }
+          partition = assignment.nextRevocation();
+          if (partition != null) {
+            break;
+          }
           partition = assignment.nextReady();
+          if (partition != null) {
+            message = partition.begin();
+            reading =
+                new Reading(partition.givenOffset(), partition.sessionId(), partition.round());
+            break;
+          }
+          if (leftNanos <= 0) {
+            return null;
+          }
+          leftNanos = changed.awaitNanos(leftNanos);
         }
-        if (partition == null || isClosing) {
-          return null;
-        }
-        message = partition.begin();
-        reading = new Reading(partition.givenOffset(), partition.sessionId(), partition.round());
       } finally {
         lock.unlock();
+      }
+      if (reading == null) {
+        runOnRevoke(partition);
+        continue;
       }
       OwnedPartition.Chunk chunk = open(partition, message, reading, recordsMax);
       if (chunk != null) {
         return chunk;
       }
+    }
+  }
+
+  /** A poll throws the callback's exception. A handler's thread has no caller, and logs it. */
+  private void runOnRevoke(OwnedPartition partition) {
+    Runnable callback = () -> Objects.requireNonNull(onRevoke).accept(partition.source);
+    try {
+      if (isPolled) {
+        callback.run();
+      } else {
+        CallbackQueue.guarded(callback);
+      }
+    } finally {
+      locked(held -> held.onRevokeEnded(partition));
     }
   }
 
@@ -228,7 +267,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
             return;
           }
           OwnedPartition.Chunk chunk = partition.take(recordsMax);
-          if (!partition.isWanted()) {
+          if (!partition.isWanted() || isClosing) {
             held.finish(partition, fromOffset);
           } else if (chunk.records().isEmpty()) {
             held.finish(partition, chunk.nextOffset());
@@ -287,17 +326,31 @@ final class GroupMembership implements ConsumeConnection.Listener {
     locked(held -> isClosing = true);
   }
 
-  /** Commits what is processed, leaves the group, and ends. Waits a few seconds at most. */
+  /**
+   * Runs onRevoke for each partition, commits what is processed, and ends. Only a member with a
+   * random id leaves the group: one with a stable id is expected back within its resume window.
+   */
   void close() {
+    try {
+      if (onRevoke != null) {
+        asked(AssignedPartitions::takeRevocations).forEach(onRevoke);
+      }
+    } finally {
+      leave();
+    }
+  }
+
+  private void leave() {
     lock.lock();
     try {
       isLeaving = true;
+      assignment.giveBack(assignment.all());
       changed.signalAll();
       long leftNanos = timeout.toNanos();
       while (isJoined && assignment.flush() && leftNanos > 0) {
         leftNanos = changed.awaitNanos(leftNanos);
       }
-      if (connection != null) {
+      if (connection != null && hasRandomId) {
         connection.leave();
         leftNanos = TimeUnit.MILLISECONDS.toNanos(LEAVE_MS);
         while (connection != null && leftNanos > 0) {
@@ -345,7 +398,8 @@ final class GroupMembership implements ConsumeConnection.Listener {
 
   private void connect() {
     if (failure == null && connection == null && !isLeaving) {
-      connection = ConsumeConnection.open(brokers.current(), opening, this);
+      target = target == null ? brokers.any() : brokers.after(target);
+      connection = ConsumeConnection.open(target, opening, this);
     }
   }
 
@@ -373,6 +427,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
             held.loseStale();
           }
           held.tick(System.nanoTime());
+          heartbeats.tick(System.nanoTime(), isJoined ? connection : null);
         });
   }
 
@@ -453,7 +508,8 @@ final class GroupMembership implements ConsumeConnection.Listener {
         wasJoined = true;
         failuresInRow = 0;
         resumeWindowNanos = TimeUnit.MILLISECONDS.toNanos(message.getOpened().getResumeWindowMs());
-        assignment.connected(from);
+        heartbeats.opened(message.getOpened());
+        assignment.connected(from, message.getOpened());
         callbacks.add(log::connected);
         callbacks.add(() -> message.getOpened().getMissingTopicsList().forEach(log::waitsFor));
       }

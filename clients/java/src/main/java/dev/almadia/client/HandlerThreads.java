@@ -81,6 +81,7 @@ final class HandlerThreads {
     Throwable failure = null;
     while (failure == null && done < records.size() && partition.isWanted() && !isClosing) {
       ConsumedRecord record = records.get(done);
+      partition.handedOffset = Math.max(partition.handedOffset, record.offset() + 1);
       failure = handle(record);
       if (failure == null) {
         partition.tries = 0;
@@ -88,7 +89,7 @@ final class HandlerThreads {
         done++;
       }
     }
-    long nextOffset = done == records.size() ? chunk.nextOffset() : records.get(done).offset();
+    long nextOffset = chunk.offsetAfter(done);
     if (failure == null || isClosing) {
       membership.locked(held -> held.finish(partition, nextOffset));
     } else {

@@ -80,7 +80,7 @@ final class OpenProducers {
   private void flush(List<Producer> producers) {
     long endNanos = System.nanoTime() + timeout.toNanos();
     producers.forEach(producer -> producer.flush(Duration.ZERO));
-    producers.forEach(producer -> producer.flush(Duration.ofNanos(endNanos - System.nanoTime())));
+    producers.forEach(producer -> producer.drain(Duration.ofNanos(endNanos - System.nanoTime())));
   }
 
   private synchronized List<Producer> snapshot() {

@@ -33,7 +33,12 @@ final class OwnedPartition {
    * @param records in order; may be empty
    * @param nextOffset what is processed when all of them are
    */
-  record Chunk(OwnedPartition partition, List<ConsumedRecord> records, long nextOffset) {}
+  record Chunk(OwnedPartition partition, List<ConsumedRecord> records, long nextOffset) {
+    /** The first offset that is not processed once so many of the records are. */
+    long offsetAfter(int count) {
+      return count == records.size() ? nextOffset : records.get(count).offset();
+    }
+  }
 
   final TopicPartition source;
 
@@ -57,6 +62,15 @@ final class OwnedPartition {
 
   /** The processing thread's progress (exclusive), which it writes without the lock. */
   volatile long workedOffset;
+
+  /** The end of the records that the application has got, also those that have failed. */
+  volatile long handedOffset;
+
+  /** Whether a failure has stopped it until the application resumes it or seeks. */
+  boolean hasFailed;
+
+  /** Whether the application's onRevoke must return before the partition is released. */
+  boolean awaitsOnRevoke;
 
   /** Id of the current partition session. It changes with each new stream. */
   private long sessionId;
@@ -157,9 +171,22 @@ final class OwnedPartition {
     return givenOffset;
   }
 
+  /**
+   * How much of the work up to an offset may be committed. The application wants the records from a
+   * seek's target again, so those do not count. While the target is unknown, nothing counts.
+   */
+  long committable(long offset) {
+    return sought == null ? offset : Math.min(offset, sought.getOffset());
+  }
+
   /** Whether all records that were processed are committed. */
   boolean isCommitted() {
-    return mark.isCommitted(Math.min(processedOffset, givenEnd));
+    return mark.isCommitted(committable(Math.min(processedOffset, givenEnd)));
+  }
+
+  /** At most once: the first offset that the next owner may get. */
+  long unhandedOffset() {
+    return Math.min(reachOffset, Math.max(handedOffset, givenOffset));
   }
 
   /** Records that are readable and not processed, as far as known. */
@@ -348,6 +375,7 @@ final class OwnedPartition {
   /** Resumes after the cause of a stop has passed. */
   void retry() {
     stopped = false;
+    hasFailed = false;
     if (stuck) {
       stuck = false;
       seeking = false;
@@ -385,9 +413,13 @@ final class OwnedPartition {
     seeking = false;
     reachOffset = Math.max(reachOffset, offset);
     if (isThere) {
+      if (sought != null) {
+        workedOffset = Math.min(workedOffset, offset);
+      }
       sought = null;
       gap = false;
       stopped &= !stuck;
+      hasFailed &= stopped;
       stuck = false;
       if (!busy) {
         givenOffset = offset;

@@ -10,10 +10,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,8 +65,14 @@ public final class Producer implements AutoCloseable {
   /** Bytes of all records that are neither acknowledged nor failed. */
   private long bufferedBytes;
 
-  /** Completions that are running outside the lock; {@link #flush} waits for them. */
-  private int completing;
+  /** Numbers of the lists of completions that are running outside the lock. */
+  private final NavigableSet<Long> completing = new TreeSet<>();
+
+  /** Number of the last list of completions that has begun. */
+  private long lastCompleting;
+
+  /** Checks of record ids that are under way; {@link #flush} waits for their warnings. */
+  private int idChecks;
 
   private final BatchLimits limits;
 
@@ -368,24 +377,59 @@ public final class Producer implements AutoCloseable {
 
   /**
    * Sends all buffered records. Waits until each is acknowledged or has failed, and its future's
-   * callbacks have run.
+   * callbacks have run. It does not wait for records that are sent after this call began.
    *
    * @return false on timeout, or if the thread was interrupted
    */
   public boolean flush(Duration timeout) {
+    long beganNanos = System.nanoTime();
     lock.lock();
     try {
-      long leftNanos = timeout.toNanos();
       sendAll();
-      while ((bufferedBytes > 0 || completing > 0) && leftNanos > 0) {
+      long sealedNanos = System.nanoTime();
+      if (!await(
+          () -> !early.hasSentBy(sealedNanos) && !accumulator.hasSentBy(sealedNanos),
+          beganNanos,
+          timeout)) {
+        return false;
+      }
+      long last = lastCompleting;
+      return await(() -> completing.floor(last) == null && idChecks == 0, beganNanos, timeout);
+    } finally {
+      unlock();
+    }
+  }
+
+  /** Like {@link #flush}, but also waits for later records, such as those that callbacks send. */
+  void drain(Duration timeout) {
+    long beganNanos = System.nanoTime();
+    lock.lock();
+    try {
+      sendAll();
+      boolean unused =
+          await(
+              () -> bufferedBytes == 0 && completing.isEmpty() && idChecks == 0,
+              beganNanos,
+              timeout);
+    } finally {
+      unlock();
+    }
+  }
+
+  /** Waits under the lock. Returns false on timeout, or if the thread was interrupted. */
+  private boolean await(BooleanSupplier isDone, long beganNanos, Duration timeout) {
+    long leftNanos = timeout.toNanos() - (System.nanoTime() - beganNanos);
+    try {
+      while (!isDone.getAsBoolean()) {
+        if (leftNanos <= 0) {
+          return false;
+        }
         leftNanos = changed.awaitNanos(leftNanos);
       }
-      return bufferedBytes == 0 && completing == 0;
+      return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
-    } finally {
-      unlock();
     }
   }
 
@@ -402,7 +446,7 @@ public final class Producer implements AutoCloseable {
   /** Flushes for at most the delivery timeout, then fails the remaining records. */
   @Override
   public void close() {
-    boolean unused = flush(options.deliveryTimeout());
+    drain(options.deliveryTimeout());
     closeNow();
   }
 
@@ -577,13 +621,13 @@ public final class Producer implements AutoCloseable {
   private void checkIds() {
     CompletableFuture<?> check = rules.checkIds(topic);
     if (check != null) {
-      locked(() -> completing++);
+      locked(() -> idChecks++);
       var unused =
           check.thenRun(
               () ->
                   locked(
                       () -> {
-                        completing--;
+                        idChecks--;
                         changed.signalAll();
                       }));
     }
@@ -685,15 +729,17 @@ public final class Producer implements AutoCloseable {
       List<PendingBatch> make = accumulator.takeSealed();
       List<Runnable> run = List.copyOf(completions);
       completions.clear();
-      completing += run.size();
-      lock.unlock();
       if (make.isEmpty() && run.isEmpty()) {
+        lock.unlock();
         return;
       }
+      long number = ++lastCompleting;
+      completing.add(number);
+      lock.unlock();
       make.forEach(PendingBatch::make);
       run.forEach(Runnable::run);
       lock.lock();
-      completing -= run.size();
+      completing.remove(number);
       changed.signalAll();
     }
   }

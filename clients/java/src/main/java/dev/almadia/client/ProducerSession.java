@@ -83,6 +83,9 @@ final class ProducerSession {
 
   private List<ProducerPosition> positions = List.of();
 
+  /** The partitions that the latest opening has skipped, because they had no leader. */
+  private List<Integer> skipped = List.of();
+
   /** Sequence of the next record of each partition. */
   private long[] next = new long[0];
 
@@ -225,6 +228,7 @@ final class ProducerSession {
         .setTopic(topic)
         .setProducerId(id)
         .setKnowsAddedLater(true)
+        .setSkipUnavailable(names != null && !wasOpen)
         .build();
   }
 
@@ -251,6 +255,11 @@ final class ProducerSession {
     if (!wasOpen) {
       positions = List.copyOf(answer.getPositionsList());
     }
+    skipped =
+        answer.getPositionsList().stream()
+            .filter(ProducerPosition::getSkipped)
+            .map(ProducerPosition::getPartition)
+            .toList();
     wasOpen = true;
     wasEvicted = false;
     missesTopic = false;
@@ -301,7 +310,10 @@ final class ProducerSession {
 
   /** The open message that attaches a stream to this epoch. */
   OpaqueProduceStreamOpen.Builder attach() {
-    return OpaqueProduceStreamOpen.newBuilder().setProducerId(id).setProducerEpoch(epoch);
+    return OpaqueProduceStreamOpen.newBuilder()
+        .setProducerId(id)
+        .setProducerEpoch(epoch)
+        .addAllSkippedPartitions(skipped);
   }
 
   /** A stream is open, and told which topic it is for. */

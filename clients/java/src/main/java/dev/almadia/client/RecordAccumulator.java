@@ -50,6 +50,9 @@ final class RecordAccumulator {
   /** Sealed batches that still have to be serialized. */
   private final List<PendingBatch> sealed = new ArrayList<>();
 
+  /** All batches that are neither acknowledged nor failed, including the open ones. */
+  private final Set<PendingBatch> unfinished = new LinkedHashSet<>();
+
   /** Whether the last batch was one record whose linger expired, with no other record waiting. */
   private boolean wasAlone;
 
@@ -136,6 +139,7 @@ final class RecordAccumulator {
         lingerFor(slot);
       }
       building.put(slot, batch);
+      unfinished.add(batch);
     }
     if (given.sinceNanos() - batch.createdNanos < 0) {
       // The record has waited for room, which counts toward its deadline.
@@ -274,6 +278,7 @@ final class RecordAccumulator {
       seal(batch.partition);
     }
     batch.transaction = transaction;
+    unfinished.add(batch);
     routes.add(batch);
   }
 
@@ -287,7 +292,7 @@ final class RecordAccumulator {
     setPartitions(id, count);
     for (PendingBatch batch : waiting) {
       if (batch.isReroutable()) {
-        keyless.ended(batch);
+        ended(batch);
         batch.unpack().forEach(this::append);
       } else {
         sealAll();
@@ -309,12 +314,19 @@ final class RecordAccumulator {
 
   /** Records that a batch was split. Its parts have to be serialized. */
   void divided(PendingBatch batch, List<PendingBatch> parts) {
-    keyless.ended(batch);
+    ended(batch);
+    unfinished.addAll(parts);
     sealed.addAll(parts);
   }
 
   /** Records that a batch was acknowledged or has failed. */
   void ended(PendingBatch batch) {
     keyless.ended(batch);
+    unfinished.remove(batch);
+  }
+
+  /** Whether an unfinished batch has a record that was sent by this System.nanoTime. */
+  boolean hasSentBy(long nanos) {
+    return unfinished.stream().anyMatch(batch -> batch.createdNanos - nanos <= 0);
   }
 }

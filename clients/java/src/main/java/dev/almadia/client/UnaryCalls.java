@@ -306,8 +306,9 @@ final class UnaryCalls {
   private static boolean mayRepeatRead(AlmadiaException failure) {
     RetryClass retry = failure.retryClass();
     return retry == RetryClass.RETRY_CLASS_UNSPECIFIED
-        ? failure.code() == Status.Code.UNAVAILABLE
-            || failure.code() == Status.Code.DEADLINE_EXCEEDED
+        ? failure.code() == Status.Code.DEADLINE_EXCEEDED
+            || failure.code() == Status.Code.UNAVAILABLE
+            || (failure.code() == Status.Code.INTERNAL && failure.isTransient())
         : retry == RetryClass.RETRY_CLASS_BACKOFF;
   }
 

@@ -48,10 +48,12 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
   /** What went wrong: a client that does not keep to the rules. */
   private final List<String> offences = new ArrayList<>();
 
+  private final Map<Integer, Long> givenBack = new TreeMap<>();
   private final List<Integer> released = new ArrayList<>();
   private @Nullable Session session;
   private long lastSessionId;
   private int streams;
+  private int leaves;
   private @Nullable Throwable refusal;
 
   /** Offsets behind the last record of each partition of which a filter lets nothing pass. */
@@ -87,6 +89,15 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
   /** Partitions that the client has let go. */
   synchronized List<Integer> released() {
     return List.copyOf(released);
+  }
+
+  /** The offsets from which the client has given records back. */
+  synchronized Map<Integer, Long> givenBack() {
+    return Map.copyOf(givenBack);
+  }
+
+  synchronized int leaves() {
+    return leaves;
   }
 
   synchronized boolean isOpen() {
@@ -283,7 +294,11 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
                 .getPartitionSessionIdsList()
                 .forEach(id -> known(id).paused = false);
         case SEEK -> seek(request.getSeek());
-        case LEAVE -> owned.clear();
+        case LEAVE -> {
+          leaves++;
+          owned.clear();
+        }
+        case HEARTBEAT -> offences.add("a heartbeat, although `opened` has no session timeout");
         case OPEN, MESSAGE_NOT_SET -> offences.add("a message that is none");
       }
       List.copyOf(owned.values()).forEach(this::pump);
@@ -342,6 +357,9 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
             offences.add("commits " + offset.getNextOffset() + ", got " + one.sentOffset);
           }
           committed.merge(one.partition, offset.getNextOffset(), Math::max);
+          if (commit.getGivesBack()) {
+            givenBack.put(one.partition, offset.getNextOffset());
+          }
           result.setCommittedOffset(committed.get(one.partition));
         }
         answer.addResults(result);

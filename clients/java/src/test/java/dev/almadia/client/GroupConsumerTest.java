@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -417,6 +418,148 @@ class GroupConsumerTest {
     try (GroupConsumer consumer = client.consumer(options().withPollRecords(3))) {
       assertThat(consumer.poll(HANG)).hasSize(3);
       assertThat(consumer.positions()).isEqualTo(Map.of(FakeGroup.at(0), 3L));
+    }
+  }
+
+  private static Position at(long offset) {
+    return Position.newBuilder().setOffset(offset).build();
+  }
+
+  @Test
+  void anAutomaticCommitDoesNotPassTheTargetOfASeek() throws Exception {
+    start(1, 100);
+    try (GroupConsumer consumer = client.consumer(options())) {
+      for (int tries = 0; tries < 3; tries++) {
+        assertThat(poll(consumer)).extracting(ConsumedRecord::offset).contains(2L);
+        consumer.seek(FakeGroup.at(0), at(2));
+      }
+    }
+    assertThat(group.committed(0)).isEqualTo(2);
+  }
+
+  @Test
+  void aManualCommitDoesNotPassTheTargetOfASeek() throws Exception {
+    start(1, 100);
+    try (GroupConsumer consumer = client.consumer(options().withManualCommits())) {
+      assertThat(poll(consumer)).hasSize(5);
+      consumer.seek(FakeGroup.at(0), at(2));
+      consumer.commit();
+      assertThat(group.committed(0)).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aHandlerThatSeeksToItsRecordHasNotProcessedIt() throws Exception {
+    start(1, 100);
+    CompletableFuture<GroupConsumer> made = new CompletableFuture<>();
+    RecordHandler handler =
+        record -> {
+          note(record);
+          if (record.offset() == 3) {
+            made.join().seek(FakeGroup.at(0), at(3));
+          }
+        };
+    try (GroupConsumer consumer = client.consumer(options(), handler)) {
+      made.complete(consumer);
+      await().until(() -> handledOf(0).size() > 6);
+    }
+    assertThat(group.committed(0)).isEqualTo(3);
+  }
+
+  @Test
+  void aStreamThatAProxyResetsIsOpenedAgain() throws Exception {
+    start(1, 10);
+    try (GroupConsumer consumer = client.consumer(options(), this::note)) {
+      await().until(() -> group.committed(0) == 10);
+      group.breakStream(Status.INTERNAL.withDescription("RST_STREAM").asRuntimeException(), null);
+      group.append(0, 10);
+      await().until(() -> group.committed(0) == 20 || consumer.ended().isDone());
+      assertThat(handledOf(0)).isEqualTo(upTo(20));
+    }
+  }
+
+  @Test
+  void onRevokeRunsInsideThePollBeforeThePartitionMoves() throws Exception {
+    start(1, 5);
+    CompletableFuture<GroupConsumer> made = new CompletableFuture<>();
+    Thread polling = Thread.currentThread();
+    ConsumerOptions sink =
+        options()
+            .withManualCommits()
+            .withOnRevoke(
+                partition -> {
+                  assertThat(Thread.currentThread()).isSameAs(polling);
+                  assertThat(group.released()).isEmpty();
+                  made.join().commit();
+                });
+    try (GroupConsumer consumer = client.consumer(sink)) {
+      made.complete(consumer);
+      assertThat(poll(consumer)).hasSize(5);
+      group.revoke(0);
+      await()
+          .pollInSameThread()
+          .until(() -> consumer.poll(Duration.ZERO).isEmpty() && events.contains("revoked 0"));
+      assertThat(group.committed(0)).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void aCommitInOnRevokeAtCloseLeavesOutTheLastPoll() throws Exception {
+    start(1, 10);
+    CompletableFuture<GroupConsumer> made = new CompletableFuture<>();
+    ConsumerOptions sink =
+        options().withManualCommits().withOnRevoke(partition -> made.join().commit());
+    try (GroupConsumer consumer = client.consumer(sink)) {
+      made.complete(consumer);
+      poll(consumer);
+      poll(consumer);
+    }
+    assertThat(group.committed(0)).isEqualTo(5);
+  }
+
+  @Test
+  void atMostOnceTheBufferIsGivenBackAtARevocationAndAtClose() throws Exception {
+    start(2, 100);
+    try (GroupConsumer consumer = client.consumer(options().withAtMostOnce())) {
+      int first = poll(consumer).get(0).partition();
+      consumer.pause(List.of(FakeGroup.at(first)));
+      group.revoke(first);
+      poll(consumer);
+      await().until(() -> events.contains("revoked " + first));
+      assertThat(group.givenBack()).isEqualTo(Map.of(first, 5L));
+    }
+    assertThat(group.givenBack()).isEqualTo(Map.of(0, 5L, 1, 5L));
+  }
+
+  @Test
+  void onlyAMemberWithARandomIdLeavesAtClose() throws Exception {
+    start(1, 1);
+    try (GroupConsumer consumer = client.consumer(options().withMemberId("pod-0"))) {
+      poll(consumer);
+    }
+    await().until(() -> !group.isOpen());
+    assertThat(group.leaves()).isZero();
+    try (GroupConsumer consumer = client.consumer(options())) {
+      poll(consumer);
+    }
+    assertThat(group.leaves()).isOne();
+  }
+
+  @Test
+  void aPartitionCountsAsStoppedUntilItIsResumed() throws Exception {
+    start(1, 1);
+    RecordHandler failsOnce =
+        record -> {
+          note(record);
+          if (handledOf(0).size() == 1) {
+            throw new IOException("the database is away");
+          }
+        };
+    try (GroupConsumer consumer = client.consumer(options(), failsOnce)) {
+      await().until(() -> events.contains("stopped 0 at 0"));
+      assertThat(consumer.stoppedPartitions()).containsExactly(FakeGroup.at(0));
+      consumer.resume(consumer.stoppedPartitions());
+      assertThat(consumer.stoppedPartitions()).isEmpty();
     }
   }
 }

@@ -51,7 +51,8 @@ class OptionsTest {
                 1,
                 Duration.ofSeconds(2),
                 true,
-                new ConsumerListener() {})),
+                new ConsumerListener() {},
+                partition -> {})),
         Arguments.of(
             WorkerOptions.of("mail", "jobs"),
             new WorkerOptions(

@@ -612,4 +612,28 @@ class ProducerTest {
           .isEqualTo(1);
     }
   }
+
+  @Test
+  void aFlushDoesNotWaitForLaterRecords() throws Exception {
+    var service = new ScriptedProducerService(10, 1 << 20, (stream, batch) -> null);
+    service.holdAcks = true;
+    ProducerOptions lingering = NO_LINGER.withLinger(Duration.ofMinutes(1));
+    try (var server = new ScriptedServer(service);
+        var client = clock.client(server);
+        var producer = client.producer("t", lingering)) {
+      var earlier = producer.send(record("earlier"));
+      var flushed = CompletableFuture.supplyAsync(() -> producer.flush(HANG));
+      // Only the flush sends a record before its linger is over.
+      await().until(() -> service.heldCount() == 1);
+      var later = producer.send(record("later"));
+      assertThat(flushed).isNotDone();
+
+      service.releaseFirst();
+
+      assertThat(flushed.join()).isTrue();
+      assertThat(earlier).isDone();
+      assertThat(later).isNotDone();
+      service.holdAcks = false;
+    }
+  }
 }

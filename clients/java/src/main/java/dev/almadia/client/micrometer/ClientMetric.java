@@ -130,6 +130,13 @@ public enum ClientMetric {
       "partitions",
       "Partitions assigned to the consumers of this process",
       "group"),
+  /** Partitions that are stopped at present. */
+  CONSUMER_STOPPED_PARTITIONS(
+      Kind.GAUGE,
+      "almadia.consumer.stopped.partitions",
+      "partitions",
+      "Of those, the ones that a failure has stopped until the application resumes them or seeks",
+      "group"),
   /** Lag of this process's consumers. */
   CONSUMER_LAG_RECORDS(
       Kind.GAUGE,

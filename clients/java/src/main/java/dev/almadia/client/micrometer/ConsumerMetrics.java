@@ -47,6 +47,11 @@ public final class ConsumerMetrics implements ConsumerListener {
         group,
         consumers,
         consumer -> consumer.assignment().size());
+    gauge(
+        ClientMetric.CONSUMER_STOPPED_PARTITIONS,
+        group,
+        consumers,
+        consumer -> consumer.stoppedPartitions().size());
     gauge(ClientMetric.CONSUMER_LAG_RECORDS, group, consumers, GroupConsumer::lagRecords);
     return consumers;
   }
