@@ -163,7 +163,7 @@ def test_a_batch_that_a_refusal_leaves_in_doubt_is_not_numbered_anew():
 
 
 def test_each_record_gets_its_own_place_from_mixed_results():
-    batch = _producer.Batch(None, 0)
+    batch = almadia._batch.Batch(None, 0)
     batch.results = [pb.PartitionResult(partition=1, first_offset=5, record_indexes=[0, 3], outcome=records.WRITE_OUTCOME_APPLIED),
                      pb.PartitionResult(partition=1, record_indexes=[1, 2], record_offsets=[2, -1],
                                         outcome=records.WRITE_OUTCOME_DUPLICATE)]

@@ -67,6 +67,7 @@ class _Records(Source):
         run(self._close())
 
     def __iter__(self: S) -> S:
+        self._begin_loop()
         return self
 
     def __next__(self) -> Record:
@@ -82,6 +83,7 @@ class Reader(ReaderCore, _Records):
 
 class Consumer(ConsumerCore, _Records):
     send = blocking(ConsumerCore._send)
+    seek = blocking(ConsumerCore._seek)
     commit = blocking(ConsumerCore._commit)
     close = blocking(ConsumerCore._close)
 
@@ -92,7 +94,45 @@ class Consumer(ConsumerCore, _Records):
         A batch counts as processed when you ask for the next one, or call `commit`.
         """
         self._check_batches(max_records, max_wait)
-        return iter(lambda: run(self._next_batch(max_records, max_wait)), None)
+        return _Batches(self, max_records, max_wait)
+
+    @strict
+    def run(self, handler: Callable[[Record], object], concurrency: int = 1) -> None:
+        """Calls the handler for each record until `stop` or the idle timeout: in order within a partition, and for so many at a time.
+
+        A record counts as processed when its handler returns. If one raises, the other calls end and `run` raises that error. Its record
+        comes again.
+        """
+        def serve() -> None:
+            try:
+                run(self._serve(handler))
+            except BaseException as error:
+                failures.append(error)
+
+        self._begin_run(handler, concurrency)
+        failures: list[BaseException] = []
+        threads = [threading.Thread(target=serve, name="almadia-handler", daemon=True) for _ in range(concurrency - 1)]
+        for thread in threads:
+            thread.start()
+        serve()
+        for thread in threads:
+            thread.join()
+        if failures:
+            raise failures[0]
+
+
+class _Batches:
+    def __init__(self, consumer: Consumer, max_records: int, max_wait: float) -> None:
+        self._consumer, self._limits = consumer, (max_records, max_wait)
+
+    def __iter__(self) -> "_Batches":
+        self._consumer._begin_loop()
+        return self
+
+    def __next__(self) -> list[Record]:
+        if (batch := run(self._consumer._next_batch(*self._limits))) is None:
+            raise StopIteration
+        return batch
 
 
 class Queue(QueueCore):

@@ -15,7 +15,6 @@ from ._options import check_keywords, refuse_unknown, seconds_of, strict
 from ._producer import ProducerCore, ProducerHandle
 from ._reader import Start, position_of
 from ._records import Data, Record, encode
-from ._rules import Rules
 from ._schemas import DecodedData, DecodedRecord, decode_all, encode_all
 from ._steps import P, Steps, T
 from ._worker import WorkerCore
@@ -49,7 +48,6 @@ class ClientCore:
             raise ValueError("a token needs TLS: set tls, ca or certs")
         self._connection = Connection([server.strip() for server in (servers.split(",") if isinstance(servers, str) else servers)],
                                       credentials, token.__str__ if isinstance(token, str) else token, timeout)
-        self._connection.rules = Rules(self._connection)
         self._shared: Any = None
 
     def _shared_producer(self, kind: Callable[[Connection], ProducerHandle]) -> Any:

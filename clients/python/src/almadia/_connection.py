@@ -11,17 +11,17 @@ import re
 import threading
 import time
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any, Callable, Iterable, TypeVar
+from typing import Any, Callable, Iterable, TypeVar
 
 import grpc
 from google.protobuf.message import Message
 
 from . import _process, errors
+from ._addresses import CHECK_SECONDS, Addresses
+from ._rules import Rules
 from ._steps import Steps, Wait
 from .errors import AlmadiaError
-
-if TYPE_CHECKING:
-    from ._rules import Rules
+from .v1.cluster_service_pb2 import GetServerInfoResponse
 
 M = TypeVar("M", bound=Message)
 
@@ -79,8 +79,6 @@ class Outage:
 class Connection:
     """Any thread. The lock of `_process` guards it."""
 
-    rules: "Rules"
-
     def __init__(self, servers: Iterable[str], tls: grpc.ChannelCredentials | None, token: Callable[[], str] | None,
                  timeout: float) -> None:
         self.timeout = timeout
@@ -88,12 +86,15 @@ class Connection:
         """The producers, readers, consumers and workers that are not closed."""
         self.epochs: dict[str, int] = {}
         """The transactional producers that this client has taken over."""
-        self._servers = [server if server.rpartition(":")[2].isdigit() else f"{server}:9400" for server in servers]
-        self.server = self._servers[0]
+        self.addresses, self.rules = Addresses(servers, self._probe), Rules(self)
         self._tls, self._token = tls, token
         self._channels: dict[str, grpc.Channel] = {}
         self.calls: dict[object, Any] = {}
         """The open calls and streams, by their owners."""
+        self._probes: set[object] = set()
+        """gRPC cancels a call that nobody holds."""
+        self._last_headers: list[tuple[str, str]] = []
+        """A probe begins under the lock, where the program's token function must not run."""
         self.is_closed = False
         self._slow_log_time = -math.inf
 
@@ -103,19 +104,38 @@ class Connection:
             if self.is_closed:
                 raise ValueError("the client is closed")
             _process.prepare_call()
-            server = self.server
-            if server not in self._channels:
-                options = OPTIONS + [("grpc.enable_http_proxy", 0)] * is_loopback(server)
-                self._channels[server] = (grpc.secure_channel(server, self._tls, options) if self._tls
-                                          else grpc.insecure_channel(server, options))
-                _process.add_connection(self)
-            channel, self.calls[owner] = self._channels[server], None
+            server = self.addresses.choose()
+            channel, self.calls[owner] = self._channel_to(server), None
         try:
             call = self.calls[owner] = start(channel)
         except BaseException:
             del self.calls[owner]
             raise
         return server, call
+
+    @property
+    def server(self) -> str:
+        return self.addresses.present
+
+    def _channel_to(self, server: str) -> grpc.Channel:
+        if server not in self._channels:
+            options = OPTIONS + [("grpc.enable_http_proxy", 0)] * is_loopback(server)
+            self._channels[server] = (grpc.secure_channel(server, self._tls, options) if self._tls
+                                      else grpc.insecure_channel(server, options))
+            _process.add_connection(self)
+        return self._channels[server]
+
+    def _probe(self, server: str, answered: Callable[[str], None]) -> None:
+        """It is not among `calls`, so a fork may cancel it."""
+        def end(call: Any) -> None:
+            self._probes.discard(call)
+            if call.code() == grpc.StatusCode.OK:
+                answered(GetServerInfoResponse.FromString(call.result()).cluster_id)
+
+        if not self.is_closed:
+            ask = self._channel_to(server).unary_unary("/almadia.v1.ClusterService/GetServerInfo")
+            self._probes.add(call := ask.future(b"", CHECK_SECONDS, self._last_headers))
+            call.add_done_callback(end)
 
     def is_listening(self) -> bool:
         """Whether a reader, consumer or worker runs."""
@@ -131,8 +151,8 @@ class Connection:
 
     def _leave_parent(self) -> object:
         """In a forked child: forgets what is the parent's. Returns what must not be freed."""
-        inherited = self._channels, self.calls
-        self._channels, self.calls = {}, {}
+        inherited = self._channels, self.calls, self._probes
+        self._channels, self.calls, self._probes = {}, {}, set()
         for child in self.children - _process.producers:
             child._leave_parent()
         return inherited
@@ -143,17 +163,18 @@ class Connection:
         token = self._token().strip().removeprefix("\ufeff").removeprefix("Bearer ")
         if not re.fullmatch("[!-~]+", token):  # gRPC's own error would show the secret.
             raise ValueError("the token is empty, or has spaces or characters outside ASCII")
-        return [("authorization", f"Bearer {token}")]
+        self._last_headers = headers = [("authorization", f"Bearer {token}")]
+        return headers
 
-    def learn(self, servers: Iterable[str]) -> None:
+    def learn(self, teller: str, servers: Iterable[str]) -> None:
+        """Notes the addresses that a broker has named."""
         with _process.lock:
-            self._servers = list(dict.fromkeys([*self._servers, *filter(None, servers)]))
+            self.addresses.learn(teller, servers)
 
     def leave(self, server: str) -> None:
         """Later calls go to the next broker, unless they have left this one already."""
         with _process.lock:
-            if server == self.server:
-                self.server = self._servers[(self._servers.index(server) + 1) % len(self._servers)]
+            self.addresses.leave(server)
 
     def call(self, method: str, request: Message, answer: type[M], timeout: float | None = None, *, wait: float = 0, is_quiet: bool = False,
              may_retry: Callable[[AlmadiaError, int], bool] = lambda error, failures: error.is_temporary) -> Steps[M]:
@@ -179,6 +200,7 @@ class Connection:
                 call.cancel()
                 self.calls.pop(owner, None)
             if call.code() == grpc.StatusCode.OK:
+                self.addresses.answered(server)
                 return answer.FromString(call.result())
             error = errors.of_call(call, server)
             if error.code == "DEADLINE_EXCEEDED" and not error.reason:
@@ -281,7 +303,9 @@ class Stream:
         end = None
         try:
             for message in self._call:
-                self.is_served = True
+                if not self.is_served:
+                    self.is_served = True
+                    self._connection.addresses.answered(self.server)
                 self.inbox.append(message)
                 self.wake()
                 if self._room:

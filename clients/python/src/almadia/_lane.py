@@ -8,9 +8,10 @@ import threading
 import time
 import uuid
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Sequence
+from typing import Callable, Sequence
 
 from . import errors
+from ._backlog import Backlog
 from ._batch import Batch, Delivery
 from ._connection import LOG, SLOW_SECONDS, Outage, Stream, pause_after
 from ._records import batch_of
@@ -18,9 +19,6 @@ from ._steps import Steps, run
 from .errors import AlmadiaError
 from .v1 import producer_service_pb2 as pb
 from .v1.record_pb2 import RecordSet
-
-if TYPE_CHECKING:
-    from ._producer import ProducerCore
 
 BATCH_BYTES = 256 << 10
 # A partition can confirm a resend of its newest 16 batches.
@@ -41,9 +39,11 @@ class Lane:
     So the lane opens its name again. That fences the old stream, and tells each partition's last sequence.
     """
 
-    def __init__(self, producer: "ProducerCore", topic: str, is_routed: bool, deadline: float) -> None:
-        self._producer, self._connection, self._lock = producer, producer._connection, producer._lock
-        self._topic, self._is_routed = topic, is_routed
+    def __init__(self, backlog: Backlog, topic: str, is_routed: bool, deadline: float, on_end: Callable[[], object]) -> None:
+        self._backlog, self._connection, self._lock = backlog, backlog._connection, backlog._lock
+        self._topic, self._is_routed, self._on_end = topic, is_routed, on_end
+        self._skipped: list[int] = []
+        """The partitions that had no leader when the name was opened."""
         self._name, self._epoch, self._topic_id = f"~{uuid.uuid4().hex}", 0, 0
         self._work = threading.Condition(self._lock)
         self._stream: Stream | None = None
@@ -97,7 +97,7 @@ class Lane:
             self._turn += 1
             batch.partition, batch.is_spread = self._turn % self.partitions, True
         self.batches.append(batch)
-        self._producer._unacked[batch] = None
+        self._backlog._unacked[batch] = None
         self.wake()
         return batch
 
@@ -136,8 +136,8 @@ class Lane:
                     self._rested = None
                 if self.error:
                     return False
-                if self._producer._is_closed:
-                    del self._producer._lanes[self._topic, self._is_routed]
+                if self._backlog._is_closed:
+                    self._on_end()
                     return False
                 self._work.wait(IDLE_CHECK_SECONDS)
             return True
@@ -147,7 +147,8 @@ class Lane:
 
     def _exchange(self) -> Steps[None]:
         """Runs one stream, until the broker goes away, or the lane is idle and no longer needed."""
-        opening = pb.ProduceStreamOpen(topic=self._topic, producer_id=self._name, producer_epoch=self._epoch)
+        opening = pb.ProduceStreamOpen(topic=self._topic, producer_id=self._name, producer_epoch=self._epoch,
+                                       skip_unavailable=not self._topic_id, skipped_partitions=self._skipped if self._epoch else ())
         stream = self._stream = Stream(self._connection, "ProducerService/ProduceStream", pb.ProduceStreamRequest(open=opening),
                                        pb.ProduceStreamResponse)
         self.server = stream.server
@@ -160,15 +161,17 @@ class Lane:
                         raise answer or errors.make("The broker has ended the stream", "UNAVAILABLE")
                     is_open, heard_time = True, time.monotonic()
                     if answer.HasField("going_away"):
-                        self._connection.learn(answer.going_away.endpoints)
-                        is_leaving = True
+                        self._connection.learn(stream.server, answer.going_away.endpoints)
+                        is_leaving = self._connection.addresses.has_other(stream.server)
+                    elif answer.HasField("opened"):
+                        self._connection.learn(stream.server, (leader.endpoint for leader in answer.opened.leaders))
                     with self._lock:
                         self._handle(answer)
                 while is_open and not is_leaving and (request := self._next_request()):
                     stream.send(request)
                 if is_open and not self.batches:
                     self._outage.end()
-                    if self._producer._is_closed or self._rested:
+                    if self._backlog._is_closed or self._rested:
                         return
                     if not is_leaving:
                         yield stream.arrival(IDLE_CHECK_SECONDS)
@@ -196,7 +199,6 @@ class Lane:
     def _handle(self, answer: pb.ProduceStreamResponse) -> None:
         self.partitions = max(answer.partitions, answer.opened.partitions or self.partitions)
         if answer.HasField("opened"):
-            self._connection.learn(leader.endpoint for leader in answer.opened.leaders)
             if not self._epoch:
                 self._adopt(answer.opened)
             self._epoch, self.max_batch_bytes = answer.opened.producer_epoch, answer.opened.max_batch_bytes or 1 << 20
@@ -209,7 +211,7 @@ class Lane:
             self._sent, self._failures, self.last_error = self._sent - 1, 0, None
             self._outage.end()
             self.batches[0].results = answer.ack.results
-            self._producer._settle(self.batches.popleft())
+            self._backlog._settle(self.batches.popleft())
 
     def _adopt(self, opened: pb.ProduceStreamOpened) -> None:
         """Learns from a new epoch what the partitions have. Only the stream that has just ended can have left batches in doubt."""
@@ -218,7 +220,7 @@ class Lane:
         for batch in self.batches:
             batch.is_in_doubt &= stored.get(batch.partition, 0) >= batch.first_sequence
         if self._topic_id not in (0, opened.topic_id):  # It was deleted and created again.
-            self._producer._rules.forget(self._topic)
+            self._backlog._rules.forget(self._topic)
             self._refusal, self._sequences = None, {}
             for batch in self.batches:
                 batch.first_sequence = 0
@@ -226,7 +228,7 @@ class Lane:
                     batch.partition %= self.partitions
         elif not self._is_routed:  # Partitions may have forgotten the name.
             self._renumber({partition: 1 for partition, sequence in stored.items() if sequence == 0})
-        self._topic_id = opened.topic_id
+        self._topic_id, self._skipped = opened.topic_id, [position.partition for position in opened.positions if position.skipped]
 
     def _renumber(self, next_sequences: dict[int | None, int]) -> None:
         self._sequences.update((partition, first) for partition, first in next_sequences.items() if partition in self._sequences)
@@ -252,11 +254,11 @@ class Lane:
             if indexes := bad.get(batch):
                 failed, rest = self._split(batch, sorted(indexes), [at for at in range(len(batch.records)) if at not in indexes])
                 failed.error = self._too_large(failed.records[0]) if error.reason == "BATCH_TOO_LARGE" else error.with_outcome(False)
-                self._producer._report([failed], self._topic, is_alone=True)
+                self._backlog._report([failed], self._topic, is_alone=True)
                 if rest.records:
                     kept.append(rest)
                 else:
-                    self._producer._settle(rest)
+                    self._backlog._settle(rest)
             else:
                 kept += self._split(batch, range(count // 2), range(count // 2, count)) if batch is first else [batch]
         self.batches = collections.deque(kept)
@@ -272,8 +274,8 @@ class Lane:
 
     def _split(self, batch: Batch, *groups: Sequence[int]) -> Sequence[Batch]:
         heirs = batch.split(*groups)
-        self._producer._unacked.update(dict.fromkeys(heirs))
-        self._producer._settle(batch)
+        self._backlog._unacked.update(dict.fromkeys(heirs))
+        self._backlog._settle(batch)
         return heirs
 
     def _next_request(self) -> pb.ProduceStreamRequest | None:
@@ -294,7 +296,7 @@ class Lane:
             batch.id = self._last_id = self._last_id + 1
         return pb.ProduceStreamRequest(batch=pb.ProduceStreamBatch(
             batch_id=batch.id, partition=batch.partition, first_sequence=batch.first_sequence, known_partitions=self.partitions,
-            batch=batch_of(batch.records, self._producer._compression)))
+            batch=batch_of(batch.records, self._backlog._compression)))
 
     def _recover(self, error: AlmadiaError) -> float:
         """Returns the pause before the next stream, or fails the lane."""
@@ -330,11 +332,11 @@ class Lane:
     def _fail(self, error: AlmadiaError) -> None:
         """Later records fail too, so that none overtakes a lost one."""
         self.error = error.with_outcome(False)
-        del self._producer._lanes[self._topic, self._is_routed]
+        self._on_end()
         for at, batch in enumerate(self.batches):
             batch.error = error.with_outcome(batch.is_in_doubt or at < self._sent)
         if self.batches:
-            self._producer._report(list(self.batches), self._topic, is_alone=False)
+            self._backlog._report(list(self.batches), self._topic, is_alone=False)
         if not self.opened.done():
             self.opened.set_result(None)
 

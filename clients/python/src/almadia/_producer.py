@@ -2,25 +2,21 @@
 """An idempotent producer, which has a lane or two for each topic."""
 
 import concurrent.futures
-import threading
 import time
 import weakref
 
 from . import _process, errors
-from ._batch import Batch, Delivery
-from ._connection import LOG, Connection
+from ._backlog import RECORD_OVERHEAD_BYTES, Backlog
+from ._batch import Delivery
+from ._connection import Connection
 from ._lane import Lane
-from ._records import Compression, check_compression
+from ._records import Compression
 from ._steps import Steps, Wait, run
 from .errors import AlmadiaError
 
 BUFFER_BYTES = 32 << 20
 # A lane may have so many batches although others have filled the buffer. So no topic holds up another.
 OWN_BATCHES = 4
-# Python needs about this much for a record beside its bytes.
-RECORD_OVERHEAD_BYTES = 64
-# Each failure is logged. So many are also kept for `flush` and `close`.
-UNSEEN_FAILURES_MAX = 1000
 # So many dropped producers are kept for their failures, which the client's `close` raises.
 FAILED_PRODUCERS_MAX = 16
 
@@ -57,27 +53,15 @@ def _forget_dropped(connection: Connection) -> None:
                 child._unregister()
 
 
-class ProducerCore:
+class ProducerCore(Backlog):
     """Any thread."""
 
-    _is_shared = False
-    """Whether its callers are unrelated, so that `send` raises no error of earlier records."""
-
     def __init__(self, connection: Connection, compression: Compression) -> None:
-        self._connection, self._rules, self._compression = connection, connection.rules, check_compression(compression)
-        self._is_closed = self._is_dropped = False
-        self._reset()
+        super().__init__(connection, compression)
+        self._lanes: dict[tuple[str, bool], Lane] = {}
+        self._is_dropped = False
         connection.children.add(self)
         _process.producers.add(self)
-
-    def _reset(self) -> None:
-        self._lock = threading.Lock()
-        self._lanes: dict[tuple[str, bool], Lane] = {}
-        self._unacked: dict[Batch, None] = {}
-        self._failed: list[Batch] = []
-        self._is_halted = self._is_closed
-        """Whether the next `send` must look for an error to raise."""
-        self._buffered_bytes = 0
 
     def _offer(self, topic: str, record: bytes, partition: int | None, has_key: bool) -> Delivery | None:
         """Queues the record, unless it must wait. This runs for every record."""
@@ -124,7 +108,7 @@ class ProducerCore:
         if (lane := self._lanes.get((topic, is_routed))) is None:
             if not isinstance(topic, str):
                 raise TypeError(f"topic is a name, not {type(topic).__name__}")
-            lane = self._lanes[topic, is_routed] = Lane(self, topic, is_routed, deadline)
+            lane = self._lanes[topic, is_routed] = Lane(self, topic, is_routed, deadline, lambda: self._lanes.pop((topic, is_routed)))
         lane.open_deadline = max(lane.open_deadline, deadline)
         return lane
 
@@ -178,33 +162,8 @@ class ProducerCore:
 
     def _leave_parent(self) -> object:
         """In a forked child: starts anew, because the lanes and their records are the parent's. Returns what must not be freed."""
-        lanes = self._lanes
+        lanes, self._lanes = self._lanes, {}
         for batch in self._unacked:
             batch.error = errors.make("The record was sent before a fork, so only the parent learns its result", "FAILED_PRECONDITION")
         self._reset()
         return lanes
-
-    def _settle(self, batch: Batch) -> None:
-        del self._unacked[batch]
-        self._buffered_bytes -= batch.bytes + RECORD_OVERHEAD_BYTES * len(batch.records)
-        batch.records = []
-        batch.done.set_result(None)
-
-    def _report(self, batches: list[Batch], topic: str, is_alone: bool) -> None:
-        """Ends batches that have an error. Bad records fail alone, so the next `send` does not raise theirs."""
-        count = sum(len(batch.records) for batch in batches)
-        cause = batches[0].error and batches[0].error.__cause__
-        LOG.error("%s for %r failed: %s", "A record" if count == 1 else f"{count} records", topic, batches[0].error, exc_info=cause)
-        unseen = [batch for batch in self._failed if not batch.is_reported] + batches
-        self._failed = sorted(unseen, key=lambda batch: not batch.is_in_doubt)[:UNSEEN_FAILURES_MAX]
-        if not is_alone and not self._is_shared:
-            self._is_halted = True
-        for batch in batches:
-            batch.is_alone = is_alone
-            self._settle(batch)
-
-    def _raise_failure(self, *, is_for_send: bool = False) -> None:
-        due = [batch for batch in self._failed if not (is_for_send and batch.is_alone)]
-        self._failed, self._is_halted = [batch for batch in self._failed if is_for_send and batch.is_alone], self._is_closed
-        if unseen := [batch.error for batch in due if batch.error and not batch.is_reported]:
-            raise unseen[0].with_outcome(any(error.outcome == "UNKNOWN" for error in unseen))

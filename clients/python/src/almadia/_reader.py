@@ -2,10 +2,13 @@
 """Reads a topic without a group."""
 
 import datetime
-from typing import Literal, Mapping, Sequence
+import math
+import time
+from typing import Iterator, Literal, Mapping, Sequence
 
 from . import errors
 from ._connection import LOG, Connection, Stream
+from ._link import Link
 from ._records import Record, records_of
 from ._source import Source
 from ._steps import Steps
@@ -24,7 +27,7 @@ def position_of(start: Start) -> Position:
     return Position(earliest=Earliest()) if start == "earliest" else Position(latest=Latest())
 
 
-class ReaderCore(Source):
+class ReaderCore(Link, Source):
     def __init__(self, connection: Connection, topic: str, *, start: Start | Mapping[int, int] = "earliest", partitions: Sequence[int] = (),
                  until_end: bool = False, skip_lost: bool = False, idle_timeout: float | None = None) -> None:
         """Reads each record once and in order, across failovers.
@@ -32,13 +35,47 @@ class ReaderCore(Source):
         A mapping as `start` has the first offset of some partitions; the others are read from their earliest record. `until_end` stops at
         the records that exist now. `skip_lost` goes on with a warning where retention has removed unread records.
         """
-        super().__init__(connection, idle_timeout, f"The reader of {topic!r}")
+        super().__init__(connection, f"The reader of {topic!r}")
+        self._idle_timeout = math.inf if idle_timeout is None else idle_timeout
+        self._records: Iterator[Record] = iter(())
+        self._is_stopped = self._has_begun = False
         self._topic, self._partitions, self._until_end, self._skip_lost = topic, partitions, until_end, skip_lost
         self._given, self._position = (start, position_of("earliest")) if isinstance(start, Mapping) else ({}, position_of(start))
         self._offsets: dict[int, int] = {}
         self._ends: dict[int, int] | None = None
         self._unread: set[int] = set()
         connection.children.add(self)
+
+    def stop(self) -> None:
+        """Ends the iteration. Any thread or signal handler may call it."""
+        self._is_stopped = True
+        if stream := self._stream:
+            stream.wake()
+
+    def _is_listening(self) -> bool:
+        return self._stream is not None
+
+    def _leave_parent(self) -> None:
+        if self._has_begun:
+            self._connection.children.discard(self)
+            self._stream, self._records, self._is_inherited = None, iter(()), True
+
+    def _start(self) -> Steps[None]:
+        return self._connect()
+
+    def _next(self) -> Steps[Record | None]:
+        idle_end = math.inf
+        while not self._is_stopped:
+            yield from self._connect()
+            if (record := (yield from self._advance())) is not None:
+                return record
+            # Only a stream that works can show that there is nothing to read.
+            idle_end = min(idle_end, time.monotonic() + self._idle_timeout) if self._is_working() else math.inf
+            if time.monotonic() >= idle_end:
+                break
+            if self._stream and not self._is_stopped:
+                yield self._arrival(self._stream, idle_end)
+        return None
 
     def _resolve(self, position: Position) -> Steps[dict[int, int]]:
         request = pb.ResolveOffsetsRequest(topic=self._topic, partitions=self._partitions, position=position)
@@ -51,6 +88,8 @@ class ReaderCore(Source):
             yield from self._pause()
 
     def _open(self) -> Steps[Stream]:
+        self._check_not_inherited()
+        self._has_begun = True
         if self._until_end and self._ends is None:
             self._ends = yield from self._resolve(position_of("latest"))
         if not self._offsets:

@@ -2,17 +2,19 @@
 """Checks that a topic honours the id and the delivery time of a record."""
 
 import datetime
+import logging
 import math
 import time
+from typing import Callable, Protocol
 
 from . import errors
-from ._connection import LOG, Connection
 from ._options import seconds_of
 from ._records import DELIVER_AT, Data, Headers, serialize
 from ._steps import Steps
 from .errors import AlmadiaError
 from .v1.producer_service_pb2 import GetRecordRulesRequest, GetRecordRulesResponse
 
+LOG = logging.getLogger("almadia")
 CACHE_SECONDS = 60
 # The check of an id leads only to a warning, so it must not hold a send up for long.
 ID_CHECK_SECONDS = 2.0
@@ -41,10 +43,18 @@ def due_ms_of(delay: Delay, deliver_at: datetime.datetime | None) -> int | None:
     return max(0, math.ceil(deliver_at.timestamp() * 1000))
 
 
+class Caller(Protocol):
+    """What the rules need of a connection."""
+    timeout: float
+
+    def call(self, method: str, request: GetRecordRulesRequest, answer: type[GetRecordRulesResponse], timeout: float, *,
+             may_retry: Callable[[AlmadiaError, int], bool]) -> Steps[GetRecordRulesResponse]: ...
+
+
 class Rules:
     """What a client knows of its topics. Any thread: a race only repeats a call."""
 
-    def __init__(self, connection: Connection) -> None:
+    def __init__(self, connection: Caller) -> None:
         self._connection = connection
         self._known: dict[str, tuple[float, GetRecordRulesResponse]] = {}
         self._id_check_times: dict[str, float] = {}

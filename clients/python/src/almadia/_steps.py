@@ -3,6 +3,7 @@
 
 import asyncio
 import collections
+import concurrent.futures
 import contextlib
 import functools
 import math
@@ -79,6 +80,23 @@ async def _suspend(wait: Wait) -> None:
     finally:
         if timer:
             timer.cancel()
+
+
+class Bell:
+    """Wakes those who wait for a change. It has no lock, so a signal handler may ring it."""
+
+    def __init__(self) -> None:
+        self._listeners: collections.deque[concurrent.futures.Future[None]] = collections.deque()
+
+    def listen(self) -> Completion:
+        """Completes at the next ring. Call it before you look at what may change."""
+        self._listeners.append(listener := concurrent.futures.Future[None]())
+        return listener
+
+    def ring(self) -> None:
+        with contextlib.suppress(IndexError):  # Another thread rings too.
+            for _ in range(len(self._listeners)):
+                self._listeners.popleft().set_result(None)
 
 
 class Operations:

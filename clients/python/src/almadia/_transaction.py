@@ -3,6 +3,7 @@
 
 import contextlib
 import datetime
+from typing import Callable
 
 from . import errors
 from ._connection import Connection
@@ -27,7 +28,7 @@ class Staging:
         self._connection, self._begin, self._compression = connection, begin, check_compression(compression)
         self._begun: pb.BeginTransactionResponse | None = None
         self._target: dict[str, tuple[int | None, list[bytes]]] = {}
-        self._bytes = self.record_count = 0
+        self._bytes = self.record_count = self._flushes = 0
         self.receipts: list[bytes] = []
 
     def begin(self) -> Steps[pb.BeginTransactionResponse]:
@@ -43,8 +44,21 @@ class Staging:
         self._bytes += len(record)
         self.record_count += 1
 
+    def mark(self) -> Callable[[], bool]:
+        """Returns a function that removes the records added from now on. It returns False if some are staged already."""
+        state, counts = (self._flushes, self._bytes, self.record_count), {topic: len(each[1]) for topic, each in self._target.items()}
+
+        def undo() -> bool:
+            if self._flushes != state[0]:
+                return False
+            _, self._bytes, self.record_count = state
+            self._target = {topic: (self._target[topic][0], self._target[topic][1][:count]) for topic, count in counts.items()}
+            return True
+        return undo
+
     def flush(self) -> Steps[bytes]:
         """Returns the handle. Records of an interrupted flush lack their receipts, and record_count then fails the commit."""
+        self._flushes += 1
         handle = (yield from self.begin()).transaction
         targets, self._target, self._bytes = self._target, {}, 0
         for topic, (partition, records) in targets.items():

@@ -67,6 +67,7 @@ class _Records(Source):
         await run_async(self._close())
 
     def __aiter__(self: S) -> S:
+        self._begin_loop()
         return self
 
     async def __anext__(self) -> Record:
@@ -84,6 +85,7 @@ class Reader(ReaderCore, _Records):
 
 class Consumer(ConsumerCore, _Records):
     send = awaitable(ConsumerCore._send)
+    seek = awaitable(ConsumerCore._seek)
     commit = awaitable(ConsumerCore._commit)
     close = awaitable(ConsumerCore._close)
 
@@ -96,6 +98,18 @@ class Consumer(ConsumerCore, _Records):
         self._check_batches(max_records, max_wait)
         return _Batches(self, max_records, max_wait)
 
+    @strict
+    async def run(self, handler: Callable[[Record], object], concurrency: int = 1) -> None:
+        """Calls the handler for each record until `stop` or the idle timeout: in order within a partition, and for so many at a time.
+
+        A record counts as processed when its handler returns. If one raises, the other calls end and `run` raises that error. Its record
+        comes again, as do those of a cancelled `run`.
+        """
+        self._begin_run(handler, concurrency)
+        for result in await asyncio.gather(*(run_async(self._serve(handler)) for _ in range(concurrency)), return_exceptions=True):
+            if isinstance(result, BaseException):
+                raise result
+
 
 class _Batches:
     """An async generator would end when a wait for the next batch is cancelled."""
@@ -104,6 +118,7 @@ class _Batches:
         self._consumer, self._limits = consumer, (max_records, max_wait)
 
     def __aiter__(self) -> "_Batches":
+        self._consumer._begin_loop()
         return self
 
     async def __anext__(self) -> list[Record]:

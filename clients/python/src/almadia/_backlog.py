@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The records of a producer that are not acknowledged, and its failures that nobody has seen."""
+
+import threading
+
+from ._batch import Batch
+from ._connection import LOG, Connection
+from ._records import Compression, check_compression
+
+# Python needs about this much for a record beside its bytes.
+RECORD_OVERHEAD_BYTES = 64
+# Each failure is logged. So many are also kept for `flush` and `close`.
+UNSEEN_FAILURES_MAX = 1000
+
+
+class Backlog:
+    """What a producer's lanes share. Its lock guards them all."""
+
+    _is_shared = False
+    """Whether its callers are unrelated, so that `send` raises no error of earlier records."""
+
+    def __init__(self, connection: Connection, compression: Compression) -> None:
+        self._connection, self._rules, self._compression = connection, connection.rules, check_compression(compression)
+        self._is_closed = False
+        self._reset()
+
+    def _reset(self) -> None:
+        self._lock = threading.Lock()
+        self._unacked: dict[Batch, None] = {}
+        self._failed: list[Batch] = []
+        self._is_halted = self._is_closed
+        """Whether the next `send` must look for an error to raise."""
+        self._buffered_bytes = 0
+
+    def _settle(self, batch: Batch) -> None:
+        del self._unacked[batch]
+        self._buffered_bytes -= batch.bytes + RECORD_OVERHEAD_BYTES * len(batch.records)
+        batch.records = []
+        batch.done.set_result(None)
+
+    def _report(self, batches: list[Batch], topic: str, is_alone: bool) -> None:
+        """Ends batches that have an error. Bad records fail alone, so the next `send` does not raise theirs."""
+        count = sum(len(batch.records) for batch in batches)
+        cause = batches[0].error and batches[0].error.__cause__
+        LOG.error("%s for %r failed: %s", "A record" if count == 1 else f"{count} records", topic, batches[0].error, exc_info=cause)
+        unseen = [batch for batch in self._failed if not batch.is_reported] + batches
+        self._failed = sorted(unseen, key=lambda batch: not batch.is_in_doubt)[:UNSEEN_FAILURES_MAX]
+        if not is_alone and not self._is_shared:
+            self._is_halted = True
+        for batch in batches:
+            batch.is_alone = is_alone
+            self._settle(batch)
+
+    def _raise_failure(self, *, is_for_send: bool = False) -> None:
+        due = [batch for batch in self._failed if not (is_for_send and batch.is_alone)]
+        self._failed, self._is_halted = [batch for batch in self._failed if is_for_send and batch.is_alone], self._is_closed
+        if unseen := [batch.error for batch in due if batch.error and not batch.is_reported]:
+            raise unseen[0].with_outcome(any(error.outcome == "UNKNOWN" for error in unseen))
