@@ -12,7 +12,7 @@ import { Queue } from './queue';
 import { Reader, type ReaderOptions } from './reader';
 import { type Data, encode, type ReadRecord, recordOf, type SendOptions } from './records';
 import { type DecodedData, type DecodedRecord, type DecodeOptions, decodeAll, type EncodeOptions, encodeAll } from './schemas';
-import { positionOf, type Start } from './source';
+import { positionOf, type Start } from './link';
 import { Transaction, type TransactionOptions } from './transaction';
 import { Worker, type WorkerOptions } from './worker';
 

@@ -4,14 +4,16 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as grpc from '@grpc/grpc-js';
+import { Addresses, CHECK_MS } from './addresses';
 import { Bell, within } from './bell';
 import { type AlmadiaError, make, ofCall } from './errors';
+import { ClusterServiceService } from './generated/v1';
 import { Log, SLOW_MS } from './log';
 import { type Check, checkOptions, DURATION, FLAG, mustBe, TEXT } from './options';
 import { Rules } from './rules';
 
 // Brokers wait up to 5 s for a leader, and a commit up to 5 s more for its partitions.
-const ATTEMPT_MS = 15_000;
+export const ATTEMPT_MS = 15_000;
 // The lowest max-calls-per-connection that a broker takes.
 const CALL_LIMIT_MIN = 10;
 const CHANNEL: grpc.ChannelOptions = {
@@ -92,7 +94,7 @@ function credentialsOf({ tls, ca, certs, token }: ClientOptions): grpc.ChannelCr
 export class Connection {
   readonly timeoutMs: number;
   readonly log: Log;
-  readonly rules = new Rules(this);
+  readonly rules: Rules = new Rules(this);
   /** A broker has answered, so the addresses are right. */
   hasAnswered = false;
   isClosed = false;
@@ -106,9 +108,8 @@ export class Connection {
   private readonly channels = new Map<string, grpc.Client>();
   /** The streams that a broker has answered and that have not ended, with that broker. */
   private readonly served = new Map<object, string>();
-  private servers: string[];
-  /** The broker that gets the next call. */
-  server: string;
+  private readonly probes = new Set<grpc.ClientUnaryCall>();
+  readonly addresses: Addresses;
 
   constructor(
     servers: string[],
@@ -116,8 +117,7 @@ export class Connection {
   ) {
     checkOptions('Client', options, { tls: FLAG, ca: TEXT, certs: TEXT, token: TOKEN, timeoutMs: DURATION, logger: LOGGER });
     this.log = new Log(options.logger ?? console);
-    this.servers = servers.map((server) => (/:\d+$/.test(server) ? server : `${server}:9400`));
-    this.server = this.servers[0];
+    this.addresses = new Addresses(servers, (server, answered) => void this.probe(server, answered).catch(() => {}));
     this.credentials = credentialsOf(options);
     this.timeoutMs = options.timeoutMs ?? 60_000;
   }
@@ -127,13 +127,14 @@ export class Connection {
     return performance.now() + this.timeoutMs;
   }
 
-  learn(servers: string[]): void {
-    this.servers = [...new Set([...this.servers, ...servers.filter(Boolean)])];
+  /** The broker that gets the next call. */
+  get server(): string {
+    return this.addresses.present;
   }
 
   /** Later calls go to the next broker, unless they have left this one already. */
   leave(server: string): void {
-    if (server === this.server) this.server = this.servers[(this.servers.indexOf(server) + 1) % this.servers.length];
+    this.addresses.leave(server);
   }
 
   /** Repeats the request until it is answered. The error's outcome covers all attempts. */
@@ -174,11 +175,12 @@ export class Connection {
   ): Promise<Stream<Request, Answer>> {
     const headers = await this.headers(Math.min(deadline, performance.now() + ATTEMPT_MS));
     if (!headers) throw noToken();
-    const call = this.channel().makeBidiStreamRequest(method.path, method.requestSerialize, method.responseDeserialize, headers);
+    const server = this.addresses.choose();
+    const call = this.channel(server).makeBidiStreamRequest(method.path, method.requestSerialize, method.responseDeserialize, headers);
     call.write(first);
-    const { server } = this;
     call.once('data', () => {
       this.hasAnswered = true;
+      this.addresses.answered(server);
     });
     call.once('metadata', () => this.served.set(call, server));
     call.once('status', () => this.served.delete(call));
@@ -196,6 +198,7 @@ export class Connection {
 
   close(): void {
     this.isClosed = true;
+    for (const probe of this.probes) probe.cancel();
     for (const channel of this.channels.values()) channel.close();
   }
 
@@ -208,7 +211,7 @@ export class Connection {
     // Inside gRPC's call, a wrong request would look like a broken connection.
     const data = method.requestSerialize(request);
     const headers = await this.headers(deadline);
-    const { server } = this;
+    const server = this.addresses.choose();
     if (!headers) return { error: noToken(), server };
     if (signal?.aborted) return { error: make('The call was cancelled', 'CANCELLED').withOutcome(false), server };
     const options = { deadline: Date.now() + deadline - performance.now() };
@@ -220,9 +223,10 @@ export class Connection {
         if (error?.code === 'DEADLINE_EXCEEDED' && !error.reason)
           error = this.unanswered(server, error.text).withOutcome(error.outcome === 'UNKNOWN');
         this.hasAnswered ||= error?.reason !== '';
+        if (!error) this.addresses.answered(server);
         resolve(error ? { error, server } : { answer: answer as Answer });
       };
-      const call = this.channel().makeUnaryRequest(method.path, () => data, method.responseDeserialize, request, headers, options, end);
+      const call = this.channel(server).makeUnaryRequest(method.path, () => data, method.responseDeserialize, request, headers, options, end);
       signal?.addEventListener('abort', cancel);
     });
   }
@@ -237,9 +241,21 @@ export class Connection {
     return given && headers;
   }
 
-  private channel(): grpc.Client {
+  /** Its failures only mean that the address has not answered. */
+  private async probe(server: string, answered: (clusterId: string) => void): Promise<void> {
+    const headers = await this.headers(performance.now() + CHECK_MS);
+    if (!headers) return;
+    const { path, requestSerialize, responseDeserialize } = ClusterServiceService.getServerInfo;
+    const options = { deadline: Date.now() + CHECK_MS };
+    const call = this.channel(server).makeUnaryRequest(path, requestSerialize, responseDeserialize, {}, headers, options, (_, info) => {
+      this.probes.delete(call);
+      if (info) answered(info.clusterId);
+    });
+    this.probes.add(call);
+  }
+
+  private channel(server: string): grpc.Client {
     if (this.isClosed) throw new Error('the client is closed');
-    const { server } = this;
     let channel = this.channels.get(server);
     // A proxy would connect to its own loopback address.
     channel ??= new grpc.Client(server, this.credentials, { ...CHANNEL, 'grpc.enable_http_proxy': Number(!LOOPBACK.test(server)) });

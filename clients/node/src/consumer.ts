@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-import { randomUUID } from 'node:crypto';
+// The program's side of a member of a consumer group: its loops, callbacks and commits.
 import { hostname } from 'node:os';
+import { setImmediate as turn } from 'node:timers/promises';
+import { type Assignment, Chunk, nameOf, type Owned } from './assignment';
 import type { Connection } from './connection';
 import { AlmadiaError, make, ofFailure } from './errors';
 import * as pb from './generated/v1';
-import { ANY, CALLBACK, COMPRESSION, COUNT, checkOptions, DURATION, FLAG, TEXT } from './options';
-import { type Compression, type Data, type ReadRecord, recordsOf, type SendOptions, type TopicPartition } from './records';
-import { positionOf, SOURCE_OPTIONS, Source, type SourceOptions, type Start } from './source';
+import { Idleness } from './idleness';
+import { onDataLossOf, positionOf, SOURCE_OPTIONS, type SourceOptions, type Start } from './link';
+import { COMMIT_MS, Membership, TICK_MS } from './membership';
+import { ANY, between, CALLBACK, COMPRESSION, COUNT, checkOptions, DURATION, FLAG, shown, TEXT } from './options';
+import type { Compression, Data, ReadRecord, SendOptions, TopicPartition } from './records';
 import { Staging } from './transaction';
 
-const CREDIT_BYTES = 16n << 20n;
-const COMMIT_MS = 1_000;
-// A partition that a new stream has not brought back after this time has gone to another member.
-const RESUME_MS = 5_000;
 // A consumer that closes waits so long for its last commit. That is enough to leave a silent broker.
 const LEAVE_MS = 20_000;
-// The transaction was refused, and a new stream starts at the committed offsets.
-const REPEATABLE = ['COMMIT_STALE', 'TRANSACTION_EXPIRED', 'TRANSACTION_OVER'];
+const HOUR_MS = 3_600_000;
 
 export interface ConsumerOptions extends SourceOptions {
   /** Where to start in partitions without a committed offset; "earliest" by default. */
@@ -25,8 +24,14 @@ export interface ConsumerOptions extends SourceOptions {
   exactlyOnce?: boolean;
   /** With false, only `commit` commits. */
   autoCommit?: boolean;
-  /** A member that restarts with the same id gets its partitions back. */
+  /** A member that restarts with the same id gets its partitions back. It does not leave its group when it closes. */
   memberId?: string;
+  /** How long a disconnected member keeps its partitions; 3 s by default. */
+  resumeWindowMs?: number;
+  /** How long a member may take to hand a partition over; 30 s by default. */
+  revokeTimeoutMs?: number;
+  /** How long the event loop may be blocked, or the machine dead, before the member counts as disconnected; 40 s by default. */
+  sessionTimeoutMs?: number;
   /** The listeners run between two records. */
   onAssign?(partition: TopicPartition): unknown;
   onRevoke?(partition: TopicPartition): unknown;
@@ -40,97 +45,91 @@ export interface BatchOptions {
   maxWaitMs?: number;
 }
 
-/** A partition of this member. Its offsets are ordered: committed <= sent <= processed. */
-interface Owned {
-  source: TopicPartition;
-  sessionId: bigint;
-  processed: number;
-  /** Without autoCommit: what was processed at the last `commit`. */
-  approved?: number;
-  sent: number;
-  committed: number;
-  isSeeking?: boolean;
-  isReleased?: boolean;
-  isGone?: boolean;
+export interface RunOptions {
+  /** How many partitions are handled at a time; 1 by default. */
+  concurrency?: number;
 }
 
-type Part = pb.ConsumeRecords & { owned: Owned };
-
-/** Records for a batch, and the offset behind them in each partition. */
-class Gathering {
-  records: ReadRecord[] = [];
-  readonly ends = new Map<Owned, number>();
-  dueTime = Infinity;
-
-  remove(owned: Owned): void {
-    if (!this.ends.delete(owned)) return;
-    this.records = this.records.filter(({ topic, partition }) => topic !== owned.source.topic || partition !== owned.source.partition);
-    if (this.records.length === 0) this.dueTime = Infinity;
-  }
+/** A partition's part of a batch. */
+interface Share {
+  records: ReadRecord[];
+  nextOffset: number;
+  seekCount: number;
 }
-
-const nameOf = ({ topic, partition }: TopicPartition) => `${topic}/${partition}`;
 
 /** A member of a consumer group. A record counts as processed when the loop asks for the next one, or you call `commit`. */
-export class Consumer extends Source<pb.ConsumeRequest, pb.ConsumeResponse> {
-  private readonly opening: pb.ConsumeOpen;
-  private readonly sessions = new Map<bigint, Owned>();
-  private readonly detached = new Map<string, Owned>();
-  private ready: Part[] = [];
-  private current?: Part;
-  private inHand?: Owned;
-  private inHandOffset = 0;
-  /** The program has not seen these records, so they are dropped with their partition or stream. */
-  private gathering = new Gathering();
-  private batchInHand?: Gathering;
-  private state: 'open' | 'revoking' | 'closed' = 'open';
-  private isAbandoned = false;
+export class Consumer {
+  private readonly member: Membership;
+  private readonly partitions: Assignment;
+  private readonly idleness: Idleness;
+  /** The partitions that the program knows as its own. */
+  private readonly told = new Map<string, Owned>();
+  private chunk?: Chunk;
+  /** The record in hand, which is of `chunk`. */
+  private record?: ReadRecord;
+  /** When the chunk's turn is over. */
+  private turnEnd = 0;
+  /** The program has not seen these records, so they move no offset. */
+  private readonly gathered = new Map<Owned, Share>();
+  private gatheredTime = Infinity;
+  /** The batch in hand. */
+  private batch = new Map<Owned, Share>();
   private results: Staging;
+  private generation = 0;
   private commitTime = 0;
-  private openedTime = 0;
+  private handlers = 0;
+  private state: 'open' | 'revoking' | 'closed' = 'open';
+  private isStopped = false;
+  private isAttending = false;
+  private reading?: Promise<unknown>;
+  private closing?: Promise<void>;
 
   constructor(
-    connection: Connection,
+    private readonly connection: Connection,
     group: string,
     topics: string[],
     private readonly options: ConsumerOptions,
   ) {
     const checks = { start: ANY, exactlyOnce: FLAG, autoCommit: FLAG, memberId: TEXT, onAssign: CALLBACK, onRevoke: CALLBACK };
-    checkOptions('consumer', options, { ...checks, compression: COMPRESSION, ...SOURCE_OPTIONS });
-    super(connection, options, `consumer of group '${group}'`, Infinity);
+    const times = { resumeWindowMs: between(0, HOUR_MS), revokeTimeoutMs: between(1, HOUR_MS), sessionTimeoutMs: between(1000, HOUR_MS) };
+    checkOptions('consumer', options, { ...checks, ...times, compression: COMPRESSION, ...SOURCE_OPTIONS });
     TEXT('group', group);
     if (options.exactlyOnce && options.autoCommit === false) throw new TypeError('exactlyOnce commits by itself: leave out autoCommit');
-    const delivery = options.exactlyOnce ? pb.DeliveryMode.DELIVERY_MODE_EXACTLY_ONCE : pb.DeliveryMode.DELIVERY_MODE_AT_LEAST_ONCE;
-    this.opening = pb.ConsumeOpen.create({
+    const opening = pb.ConsumeOpen.create({
       group,
-      topics,
-      delivery,
-      memberId: options.memberId || randomUUID(),
+      ...(topics.length === 1 && /[*?]/.test(topics[0]) ? { topicGlob: topics[0] } : { topics }),
+      delivery: options.exactlyOnce ? pb.DeliveryMode.DELIVERY_MODE_EXACTLY_ONCE : pb.DeliveryMode.DELIVERY_MODE_AT_LEAST_ONCE,
+      memberId: options.memberId,
       memberName: hostname(),
       initialPosition: positionOf(options.start),
-      onDataLoss: this.onDataLoss,
+      onDataLoss: onDataLossOf(options),
+      resumeWindowMs: Math.round(options.resumeWindowMs ?? 3_000),
+      revokeTimeoutMs: Math.round(options.revokeTimeoutMs ?? 30_000),
+      sessionTimeoutMs: Math.round(options.sessionTimeoutMs ?? 40_000),
     });
+    this.member = new Membership(connection, opening, options.autoCommit !== false);
+    this.partitions = this.member.assignment;
+    this.idleness = new Idleness(connection, this.member, options.idleTimeoutMs);
     this.results = this.newResults();
   }
 
   get assignment(): TopicPartition[] {
-    return [...this.sessions.values()].filter((owned) => !owned.isReleased).map((owned) => owned.source);
+    return [...this.told.values()].map((owned) => owned.source);
   }
 
-  /** Writes a result of the record in hand. It counts if and only if that record's offset is committed. */
-  async send(topic: string, value: Data, options: SendOptions = {}): Promise<void> {
-    if (!this.options.exactlyOnce || !(this.inHand || this.batchInHand))
-      throw new Error('send needs a consumer with exactlyOnce, and a record that is not committed yet');
-    if (this.stream) await this.orStartOver(this.results.add(topic, value, options));
-  }
-
-  /** Commits all records that you have received, and waits for the answer. After an error they may be delivered again. */
-  async commit(): Promise<void> {
-    if (this.state === 'closed') throw new Error('the consumer is closed: commit inside the loop');
-    // While the consumer leaves, onRevoke may commit. The record in hand is then one that has failed.
-    if (this.state === 'open') this.putDown();
-    for (const owned of this.owned()) owned.approved = owned.processed;
-    await this.commitProcessed(this.connection.timeoutMs);
+  /** Leaving the loop closes the consumer. Only one without autoCommit stays open after its last record. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<ReadRecord, void> {
+    let isComplete = false;
+    try {
+      for (;;) {
+        const record = this.take() ?? (await this.read(() => this.pickUp()));
+        if (!record) break;
+        yield record;
+      }
+      isComplete = true;
+    } finally {
+      await this.endLoop(isComplete);
+    }
   }
 
   /**
@@ -142,11 +141,10 @@ export class Consumer extends Source<pb.ConsumeRequest, pb.ConsumeResponse> {
     try {
       checkOptions('batches', options, { maxRecords: COUNT, maxWaitMs: DURATION });
       const { maxRecords = 500, maxWaitMs = 1000 } = options;
-      const gather = () => this.gather(maxRecords, maxWaitMs);
       for (;;) {
         this.putDown();
         this.commitTime = 0;
-        const batch = await this.read(gather, () => this.gathering.dueTime);
+        const batch = await this.read(() => this.gather(maxRecords, maxWaitMs));
         if (!batch) break;
         yield batch;
       }
@@ -156,235 +154,313 @@ export class Consumer extends Source<pb.ConsumeRequest, pb.ConsumeResponse> {
     }
   }
 
+  /**
+   * Calls the handler for each record until `stop` or the idle timeout, in order within a partition. A record counts as processed when
+   * its handler has ended. If one throws, the other calls end and this rejects with that error. It ends like a loop.
+   */
+  async run(handler: (record: ReadRecord) => unknown, options: RunOptions = {}): Promise<void> {
+    let isComplete = false;
+    try {
+      CALLBACK('handler', handler);
+      checkOptions('run', options, { concurrency: COUNT });
+      if (this.options.exactlyOnce) throw new TypeError('exactlyOnce needs a loop over the records or batches, in which you `send`');
+      const serving = Promise.allSettled(Array.from({ length: options.concurrency ?? 1 }, () => this.serve(handler)));
+      this.reading = serving;
+      for (const result of await serving) if (result.status === 'rejected') throw result.reason;
+      isComplete = true;
+    } finally {
+      await this.endLoop(isComplete);
+    }
+  }
+
+  /** Writes a result of the record in hand. It counts if and only if that record's offset is committed. */
+  async send(topic: string, value: Data, options: SendOptions = {}): Promise<void> {
+    if (!this.options.exactlyOnce || !(this.record || this.batch.size > 0))
+      throw new Error('send needs a consumer with exactlyOnce, and a record that is not committed yet');
+    if (this.generation === this.member.generation) await this.orStartOver(this.results.add(topic, value, options));
+  }
+
+  /**
+   * Commits all records that you have received, and waits for the answer. After an error they may be delivered again. It does not pass
+   * the target of a seek. With `run`, it covers the records whose handler has ended.
+   */
+  async commit(): Promise<void> {
+    if (this.state === 'closed') throw new Error('the consumer is closed: commit inside the loop');
+    // While the consumer leaves, onRevoke may commit. The record in hand is then one that has failed.
+    if (this.state === 'open') this.putDown();
+    for (const owned of [...this.told.values(), ...this.partitions.owned.values()]) owned.approved = owned.finished;
+    await this.commitDue(this.connection.timeoutMs);
+  }
+
+  /** Reads a partition from an offset, "earliest", "latest" or a Date. Records from there on no longer count as processed. */
+  async seek(partition: TopicPartition, to: number | Start): Promise<void> {
+    if (this.options.exactlyOnce) throw new TypeError('with exactlyOnce, a seek would repeat or skip results; use `almadia groups seek`');
+    const owned = this.own(partition);
+    if (typeof to === 'number' && !(Number.isSafeInteger(to) && to >= 0)) throw new RangeError(`an offset cannot be ${shown(to)}`);
+    this.partitions.seek(owned, typeof to === 'number' ? to : await this.resolve(owned.source, to));
+  }
+
+  /** Delivers no records of these partitions, or of all present ones, until `resume`. They stay assigned. */
+  pause(partitions: TopicPartition[] = this.assignment): void {
+    for (const owned of partitions.map((each) => this.own(each))) this.partitions.pause(owned, true);
+  }
+
+  /** Goes on where these partitions, or all, were paused. */
+  resume(partitions: TopicPartition[] = this.assignment): void {
+    for (const owned of partitions.map((each) => this.own(each))) this.partitions.pause(owned, false);
+    this.member.changed.ring();
+  }
+
+  /** Ends the loop after its current record. */
+  stop(): void {
+    this.isStopped = true;
+    this.member.changed.ring();
+  }
+
+  /** Commits what is processed. Unless the member id is stable, it leaves the group, so that other members take over at once. */
+  close(): Promise<void> {
+    this.stop();
+    this.connection.children.delete(this);
+    // The loop gets the error of its last read.
+    this.closing ??= Promise.allSettled([this.reading]).then(() => this.leave());
+    return this.closing;
+  }
+
   /** @internal Closes without a commit. */
   abandon(): Promise<void> {
-    this.isAbandoned = true;
+    this.partitions.isAbandoned = true;
     return this.close();
   }
 
-  protected endLoop(isComplete: boolean): Promise<void> | undefined {
+  /** @internal */
+  async start(): Promise<this> {
+    await this.member.join();
+    this.connection.children.add(this);
+    return this;
+  }
+
+  /** @internal */
+  toJSON(): object {
+    return this.member.toJSON();
+  }
+
+  /** `isComplete` is false after break, return or an exception. */
+  private endLoop(isComplete: boolean): Promise<void> | undefined {
     // The program may still have records to store and commit.
     return isComplete && this.options.autoCommit === false && this.connection.children.has(this) ? undefined : this.close();
   }
 
-  protected async open() {
-    if (this.options.exactlyOnce) await this.lose([...this.detached.values()]);
-    const stream = await this.connection.stream(pb.ConsumerServiceService.consume, { open: this.opening }, this.deadline);
-    stream.send({ credit: pb.ConsumeCredit.create({ bytes: CREDIT_BYTES }) });
-    return stream;
+  private own(partition: TopicPartition): Owned {
+    const owned = this.told.get(nameOf(partition));
+    if (!owned) throw new RangeError(`${nameOf(partition)} is not assigned to this consumer`);
+    return owned;
   }
 
-  protected drop(): void {
-    super.drop();
-    for (const owned of this.sessions.values()) this.detached.set(nameOf(owned.source), owned);
-    this.sessions.clear();
-    [this.ready, this.current, this.records, this.results] = [[], undefined, [].values(), this.newResults()];
-    this.gathering = new Gathering();
+  private async resolve({ topic, partition }: TopicPartition, to: Start): Promise<number> {
+    const request = { topic, partitions: [partition], position: positionOf(to) };
+    const [{ offset, failure }] = (await this.connection.call(pb.ConsumerServiceService.resolveOffsets, request)).offsets;
+    if (failure) throw ofFailure(failure);
+    return Number(offset);
   }
 
-  protected mayRetry(error: AlmadiaError): boolean {
-    return REPEATABLE.includes(error.reason) || error.metadata.cause === 'expired' || super.mayRetry(error);
+  /** Whether the program goes on with its chunk. A turn is short, so that all partitions and the event loop get theirs. */
+  private mayGoOn({ owned, isDropped }: Chunk, turnEnd: number): boolean {
+    return !this.isStopped && !isDropped && owned.isWanted && this.partitions.changes.size === 0 && performance.now() < turnEnd;
   }
 
-  protected isIdle(): boolean {
-    return super.isIdle() && this.detached.size === 0 && this.gathering.records.length === 0;
-  }
-
-  protected take(): ReadRecord | undefined {
-    this.putDown();
-    const isBusy = this.isStopped || !this.stream || this.stream.inbox.length > 0 || performance.now() >= this.commitTime;
-    return isBusy ? undefined : this.pickUp();
-  }
-
-  protected async advance(): Promise<ReadRecord | undefined> {
-    await this.handleInbox();
-    if (performance.now() >= this.commitTime) await this.sendCommit();
-    for (;;) {
-      const record = this.pickUp();
-      if (record) return record;
-      if (!this.nextPart()) break;
-    }
-    await this.sendCommit();
-    return undefined;
-  }
-
-  protected async handleInbox(): Promise<void> {
-    for (let answer = this.receive(); answer; answer = this.receive()) await this.handle(answer);
-    if (super.isIdle() && performance.now() > this.openedTime + RESUME_MS) await this.lose([...this.detached.values()]);
-  }
-
-  protected async leave(): Promise<void> {
-    this.state = 'closed';
-    // The results of a record that is not processed cannot be told from the others.
-    this.isAbandoned ||= this.options.exactlyOnce === true && (this.inHand ?? this.batchInHand) !== undefined;
-    try {
-      await this.commitProcessed(Math.min(LEAVE_MS, this.connection.timeoutMs));
-      this.state = 'revoking';
-      for (const owned of this.owned()) await this.release(owned);
-      await this.lose(this.owned());
-    } finally {
-      this.state = 'closed';
-      const [{ stream }, deadline] = [this, performance.now() + RESUME_MS];
-      stream?.send({ leave: {} });
-      while (stream && performance.now() < deadline && !(stream.take() instanceof AlmadiaError))
-        await stream.arrival(deadline - performance.now());
-    }
-  }
-
-  private owned(): Owned[] {
-    return [...this.sessions.values(), ...this.detached.values()];
-  }
-
-  private newResults(): Staging {
-    return new Staging(this.connection, { group: this.opening.group }, this.options.compression);
-  }
-
-  private putDown(): void {
-    if (this.inHand) this.inHand.processed = this.inHandOffset + 1;
-    this.inHand = undefined;
-    if (!this.batchInHand) return;
-    for (const [owned, end] of this.batchInHand.ends) owned.processed = end;
-    this.batchInHand = undefined;
-  }
-
-  /** The offset that may be committed. */
-  private goalOf(owned: Owned): number {
-    if (this.isAbandoned) return owned.committed;
-    return this.options.autoCommit === false ? (owned.approved ?? owned.committed) : owned.processed;
-  }
-
-  /** Leaves a part whose records are all taken. Returns whether there is another. */
-  private nextPart(): boolean {
-    if (this.current) {
-      const { owned, nextOffset } = this.current;
-      if (this.gathering.ends.has(owned)) this.gathering.ends.set(owned, Number(nextOffset));
-      else owned.processed = Number(nextOffset);
-      this.giveCredit(this.current);
-    }
-    this.current = this.ready.shift();
-    if (this.current) this.records = recordsOf(this.current.owned.source.topic, this.current.owned.source.partition, this.current.batches);
-    return this.current !== undefined;
-  }
-
-  private async gather(maxRecords: number, maxWaitMs: number): Promise<ReadRecord[] | undefined> {
-    await this.handleInbox();
-    if (performance.now() >= this.commitTime) await this.sendCommit();
-    const { gathering } = this;
-    const { records } = gathering;
-    do {
-      const before = records.length;
-      for (let record = this.records.next().value; record; record = this.records.next().value)
-        if (records.push(record) === maxRecords) break;
-      if (this.current && records.length > before) gathering.ends.set(this.current.owned, records[records.length - 1].offset + 1);
-    } while (records.length < maxRecords && this.nextPart());
-    if (records.length === 0) return undefined;
-    gathering.dueTime = Math.min(gathering.dueTime, performance.now() + maxWaitMs);
-    if (records.length < maxRecords && performance.now() < gathering.dueTime) return undefined;
-    [this.batchInHand, this.gathering] = [gathering, new Gathering()];
-    return records;
+  /** The next record, if nothing else must be done first. */
+  private take(): ReadRecord | undefined {
+    const { chunk, record } = this;
+    if (!chunk || !record) return undefined;
+    chunk.owned.processed = record.offset + 1;
+    this.record = this.mayGoOn(chunk, this.turnEnd) ? chunk.next() : undefined;
+    return this.record;
   }
 
   private pickUp(): ReadRecord | undefined {
-    const record = this.records.next().value;
-    this.inHand = record && this.current?.owned;
-    this.inHandOffset = record?.offset ?? 0;
-    return record;
+    for (let chunk = this.partitions.take(); chunk; chunk = this.partitions.take()) {
+      this.record = chunk.next();
+      if (this.record) {
+        [this.chunk, this.turnEnd] = [chunk, performance.now() + TICK_MS];
+        return this.record;
+      }
+      this.putBack(chunk);
+    }
+    return undefined;
   }
 
-  private giveCredit({ chargedBytes }: pb.ConsumeRecords): void {
-    if (chargedBytes) this.stream?.send({ credit: pb.ConsumeCredit.create({ bytes: chargedBytes }) });
+  private putBack(chunk: Chunk, unprocessed?: ReadRecord): void {
+    if (this.partitions.putBack(chunk, unprocessed)) chunk.owned.processed = chunk.nextOffset;
   }
 
-  private async handle(answer: pb.ConsumeResponse): Promise<void> {
-    const { opened, assigned, committed, records, seeked, revoking, revoked, dataLoss, partitionError } = answer;
-    const owned = this.sessions.get((records ?? seeked ?? revoking ?? revoked ?? dataLoss ?? partitionError)?.partitionSessionId ?? 0n);
-    if (opened) this.openedTime = performance.now();
-    if (opened?.missingTopics.length) this.connection.log.warn(`the group waits for topics that do not exist: ${opened.missingTopics}`);
-    if (assigned) await this.assign(assigned);
-    if (committed) this.confirm(committed);
-    if (records && owned && !owned.isSeeking && !owned.isReleased) this.ready.push({ ...records, owned });
-    else if (records) this.giveCredit(records);
-    if (!owned) return;
-    if (seeked) owned.isSeeking = false;
-    if (revoking) {
-      await this.release(owned);
+  /** Counts the record or batch in hand as processed. */
+  private putDown(): void {
+    if (this.chunk && this.record) this.chunk.owned.processed = this.record.offset + 1;
+    for (const [owned, { nextOffset }] of this.batch) owned.processed = nextOffset;
+    this.record = undefined;
+    this.batch.clear();
+  }
+
+  private gather(maxRecords: number, maxWaitMs: number): ReadRecord[] | undefined {
+    const { gathered } = this;
+    let room = maxRecords;
+    for (const [owned, share] of gathered) {
+      if (share.seekCount === owned.seekCount && owned.isWanted) room -= share.records.length;
+      else this.ungather(owned, share);
+    }
+    while (room > 0) {
+      const chunk = this.partitions.take();
+      if (!chunk) break;
+      const { owned } = chunk;
+      const share = gathered.get(owned) ?? { records: [], nextOffset: 0, seekCount: owned.seekCount };
+      for (let record = chunk.next(); record; record = --room > 0 ? chunk.next() : undefined) {
+        share.records.push(record);
+        share.nextOffset = record.offset + 1;
+      }
+      if (this.partitions.putBack(chunk)) share.nextOffset = chunk.nextOffset;
+      if (share.records.length > 0) gathered.set(owned, share);
+      else owned.processed = chunk.nextOffset;
+    }
+    this.gatheredTime = gathered.size > 0 ? Math.min(this.gatheredTime, performance.now() + maxWaitMs) : Infinity;
+    if (room > 0 && performance.now() < this.gatheredTime) return undefined;
+    [this.batch, this.gatheredTime] = [new Map(gathered), Infinity];
+    gathered.clear();
+    return [...this.batch.values()].flatMap((share) => share.records);
+  }
+
+  /** The share of a paused or disconnected partition goes back to the front of its buffer. */
+  private ungather(owned: Owned, { records, nextOffset, seekCount }: Share): void {
+    this.gathered.delete(owned);
+    if (seekCount !== owned.seekCount || owned.isRevoking || owned.isGone) return;
+    owned.chunks.unshift(Object.assign(new Chunk(owned, records.values(), records[0].offset, nextOffset), { isBegun: true }));
+  }
+
+  /** One of the tasks of `run`. When one of them ends, the others end after their records. */
+  private async serve(handler: (record: ReadRecord) => unknown): Promise<void> {
+    const hold = () => {
+      const chunk = this.partitions.take();
+      if (chunk) this.handlers++;
+      return chunk;
+    };
+    try {
+      for (let chunk = await this.next(hold); chunk; chunk = await this.next(hold)) {
+        const turnEnd = performance.now() + TICK_MS;
+        let record = chunk.next();
+        try {
+          while (record) {
+            await handler(record);
+            chunk.owned.processed = record.offset + 1;
+            record = this.mayGoOn(chunk, turnEnd) ? chunk.next() : undefined;
+          }
+        } finally {
+          this.handlers--;
+          this.isStopped ||= record !== undefined;
+          this.putBack(chunk, record);
+          this.member.changed.ring();
+        }
+      }
+    } finally {
+      this.stop();
+    }
+  }
+
+  private read<T>(advance: () => T | undefined): Promise<T | undefined> {
+    if (this.chunk) this.putBack(this.chunk, this.record);
+    [this.chunk, this.record] = [undefined, undefined];
+    const reading = this.next(advance);
+    this.reading = reading;
+    return reading;
+  }
+
+  /** Runs the callbacks and commits that are due, until `advance` has a result or the loop is over. */
+  private async next<T>(advance: () => T | undefined): Promise<T | undefined> {
+    const { member, partitions } = this;
+    await turn(); // A backlog must not starve the rest of the program.
+    this.idleness.restart();
+    while (!this.isStopped) {
+      if (member.failure) throw member.failure.error;
+      await this.attend();
+      if (performance.now() >= this.commitTime) await this.sendCommit();
+      if (partitions.failures.length > 0) throw partitions.failures.shift();
+      const result = this.isStopped ? undefined : advance();
+      if (result) return result;
+      const dueTime = Math.min(this.idleness.dueTime, this.gatheredTime);
+      const changed = member.changed.wait(Math.min(1000, dueTime - performance.now()));
       await this.sendCommit();
-      this.stream?.send({ revokeDone: { partitionSessionIds: [owned.sessionId] } });
+      if (await this.idleness.isOver(() => this.handlers > 0 || this.gathered.size > 0)) break;
+      if (!this.isStopped && !this.nextChange()) await changed;
     }
-    if (revoked) {
-      if (revoked.lost)
-        this.connection.log.warn(`the group has taken ${nameOf(owned.source)} away; its uncommitted records will be read again`);
-      if (this.options.exactlyOnce && owned.processed > owned.sent) this.drop();
-      await this.lose([owned]);
-    }
-    if (dataLoss)
-      this.connection.log.warn(
-        `offsets ${dataLoss.fromOffset} to ${dataLoss.toOffset - 1n} of ${nameOf(owned.source)} were removed unread`,
-      );
-    if (partitionError?.failure) throw ofFailure(partitionError.failure);
+    return undefined;
   }
 
-  private async assign({ source = pb.TopicPartition.create(), partitionSessionId: sessionId, startOffset, resumed }: pb.ConsumeAssigned) {
-    const start = Number(startOffset);
-    const known = this.detached.get(nameOf(source));
-    this.detached.delete(nameOf(source));
-    if (known && resumed && !known.isReleased && known.committed <= start && start <= known.processed) {
-      this.sessions.set(sessionId, Object.assign(known, { sessionId, sent: start, committed: start, isSeeking: known.processed > start }));
-      if (known.isSeeking) this.stream?.send({ seek: { partitionSessionId: sessionId, position: { offset: BigInt(known.processed) } } });
-      return;
-    }
-    this.sessions.set(sessionId, { source, sessionId, processed: start, sent: start, committed: start });
-    if (known) await this.lose([known]);
-    await this.options.onAssign?.(source);
+  /** A change waits until no handler works on its partition. One callback runs at a time. */
+  private nextChange(): Owned | undefined {
+    if (this.isAttending) return undefined;
+    for (const owned of this.partitions.changes) if (!this.told.get(nameOf(owned.source))?.held) return owned;
+    return undefined;
   }
 
-  private confirm({ results }: pb.ConsumeCommitted): void {
-    for (const { partitionSessionId, committedOffset, failure } of results) {
-      const owned = this.sessions.get(partitionSessionId);
-      if (failure) this.connection.log.warn(`a commit was refused, so its records will be read again: ${ofFailure(failure).message}`);
-      else if (owned) owned.committed = Math.max(owned.committed, Number(committedOffset));
+  /** Tells the program of partitions that come and go, and hands the revoked ones over. */
+  private async attend(): Promise<void> {
+    for (let owned = this.nextChange(); owned; owned = this.nextChange()) {
+      if (this.generation !== this.member.generation) [this.results, this.generation] = [this.newResults(), this.member.generation];
+      this.isAttending = true;
+      try {
+        await (owned.isRevoking || owned.isGone ? this.release(owned) : this.welcome(owned));
+      } finally {
+        this.isAttending = false;
+        this.member.changed.ring();
+      }
     }
   }
 
-  /** Drops the partition's unprocessed records, and tells the program. */
+  private async welcome(owned: Owned): Promise<void> {
+    this.partitions.changes.delete(owned);
+    this.told.set(nameOf(owned.source), Object.assign(owned, { isTold: true }));
+    await this.options.onAssign?.(owned.source);
+    this.partitions.lineUp(Object.assign(owned, { isOpen: true }));
+  }
+
   private async release(owned: Owned): Promise<void> {
-    if (this.current?.owned === owned) {
-      this.ready.push(this.current);
-      [this.current, this.records] = [undefined, [].values()];
+    if (owned.isTold && !owned.isReleased) {
+      owned.isReleased = true;
+      this.told.delete(nameOf(owned.source));
+      await this.options.onRevoke?.(owned.source);
     }
-    for (const part of this.ready) if (part.owned === owned) this.giveCredit(part);
-    this.ready = this.ready.filter((part) => part.owned !== owned);
-    this.gathering.remove(owned);
-    if (owned.isReleased) return;
-    owned.isReleased = true;
-    await this.options.onRevoke?.(owned.source);
+    await this.sendCommit();
+    this.partitions.release(owned);
   }
 
-  private async lose(partitions: Owned[]): Promise<void> {
-    for (const owned of partitions) {
-      owned.isGone = true;
-      if (this.sessions.get(owned.sessionId) === owned) this.sessions.delete(owned.sessionId);
-      this.detached.delete(nameOf(owned.source));
-      await this.release(owned);
+  private async leave(): Promise<void> {
+    const { member } = this;
+    this.state = 'closed';
+    // The results of a record that is not processed cannot be told from the others.
+    const isVoid = this.record !== undefined || this.batch.size > 0 || this.generation !== member.generation;
+    this.partitions.isAbandoned ||= member.isExactlyOnce && isVoid;
+    try {
+      if (!member.failure) await this.commitDue(Math.min(LEAVE_MS, this.connection.timeoutMs));
+      this.state = 'revoking';
+      for (const owned of [...this.told.values()]) await this.release(owned);
+    } finally {
+      this.state = 'closed';
+      await member.leave();
     }
   }
 
+  private newResults(): Staging {
+    return new Staging(this.connection, { group: this.member.opening.group }, this.options.compression);
+  }
+
+  /** Exactly once, no record may be in hand. */
   private async sendCommit(deadline?: number): Promise<void> {
+    const { member, partitions, results } = this;
     this.commitTime = performance.now() + COMMIT_MS;
-    const due = [...this.sessions.values()].filter((owned) => this.goalOf(owned) > owned.sent && !owned.isSeeking);
-    if (due.length === 0) return;
-    const { stream, results } = this;
-    for (const owned of due) owned.sent = this.goalOf(owned);
-    const commit = pb.ConsumeCommit.create({
-      offsets: due.map((owned) => ({ partitionSessionId: owned.sessionId, nextOffset: BigInt(owned.sent) })),
-    });
-    if (this.options.exactlyOnce) {
-      this.results = this.newResults();
-      const transaction = await this.orStartOver(results.flush(deadline));
-      if (!transaction) return;
-      [commit.transaction, commit.receipts, commit.recordCount] = [transaction, results.receipts, results.recordCount];
-    }
-    stream?.send({ commit });
+    if (!member.isExactlyOnce) return partitions.commit();
+    if (this.generation !== member.generation || partitions.due().length === 0) return;
+    this.results = this.newResults();
+    const transaction = await this.orStartOver(results.flush(deadline));
+    if (transaction && this.generation === member.generation)
+      partitions.commit({ transaction, receipts: results.receipts, recordCount: results.recordCount });
   }
 
   /** If results may be missing, their offsets must not be committed. After an outage their records come again. */
@@ -392,25 +468,30 @@ export class Consumer extends Source<pb.ConsumeRequest, pb.ConsumeResponse> {
     try {
       return await staging;
     } catch (error) {
-      this.drop();
-      if (!(error instanceof AlmadiaError && error.isTemporary)) throw error;
-      this.recover(error);
+      const outage = error instanceof AlmadiaError && error.isTemporary ? error : undefined;
+      this.member.startOver(outage);
+      if (!outage) throw error;
       return undefined;
     }
   }
 
-  private async commitProcessed(timeoutMs: number): Promise<void> {
+  private async commitDue(timeoutMs: number): Promise<void> {
+    const { member, partitions } = this;
     const deadline = performance.now() + timeoutMs;
-    const isDue = (owned: Owned) => owned.committed < this.goalOf(owned);
-    for (let due = this.owned().filter(isDue); due.length > 0; due = due.filter(isDue)) {
-      const gone = due.find((owned) => owned.isGone);
-      if (gone) throw make(`The member has lost ${nameOf(gone.source)} before its commit was confirmed`, 'ABORTED', 'COMMIT_STALE');
-      if (performance.now() >= deadline)
-        throw Object.assign(make(`A commit was not confirmed within ${timeoutMs} ms`, 'DEADLINE_EXCEEDED'), { cause: this.obstacle });
-      await this.connect();
+    // A callback does not fail for a lost partition, whose own onRevoke is yet to come.
+    const told = this.isAttending || this.state === 'revoking' ? [] : this.told.values();
+    const goals = [...told, ...partitions.owned.values()].map((owned) => ({ owned, goal: partitions.goalOf(owned) }));
+    for (;;) {
       await this.sendCommit(deadline);
-      await this.stream?.arrival(Math.min(1000, deadline - performance.now()));
-      await this.handleInbox();
+      const due = goals.filter(({ owned, goal }) => owned.committed < Math.min(goal, partitions.goalOf(owned)));
+      if (due.length === 0) return;
+      for (const { owned } of due) {
+        if (owned.isGone) throw make(`The member has lost ${nameOf(owned.source)} before its commit was confirmed`, 'ABORTED', 'COMMIT_STALE');
+        if (owned.refusal) throw owned.refusal;
+      }
+      if (performance.now() >= deadline)
+        throw Object.assign(make(`A commit was not confirmed within ${timeoutMs} ms`, 'DEADLINE_EXCEEDED'), { cause: member.obstacle });
+      await member.changed.wait(Math.min(1000, deadline - performance.now()));
     }
   }
 }

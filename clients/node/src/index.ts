@@ -2,7 +2,7 @@
 export { Delivery, type Stored } from './batch';
 export { Client, type QueueGroupChanges, type QueueGroupOptions, type TopicOptions } from './client';
 export type { ClientOptions } from './connection';
-export { type BatchOptions, Consumer, type ConsumerOptions } from './consumer';
+export { type BatchOptions, Consumer, type ConsumerOptions, type RunOptions } from './consumer';
 export {
   AccessError,
   AlmadiaError,

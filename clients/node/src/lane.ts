@@ -48,6 +48,8 @@ export class Lane {
   private epoch = 0n;
   private topicId = 0n;
   private partitions = 0;
+  /** The partitions that had no leader when the name was opened. */
+  private skipped: number[] = [];
   private sent = 0;
   private window = UNACKED_BATCHES_MAX;
   private lastId = 0;
@@ -143,7 +145,14 @@ export class Lane {
 
   /** Runs one stream, until the broker goes away or there is nothing to send. */
   private async exchange(): Promise<void> {
-    const open = { topic: this.topic, producerId: this.name, producerEpoch: this.epoch, partitions: [] };
+    const open = pb.ProduceStreamOpen.create({
+      topic: this.topic,
+      producerId: this.name,
+      producerEpoch: this.epoch,
+      skipUnavailable: this.topicId === 0n,
+      skippedPartitions: this.epoch === 0n ? [] : this.skipped,
+    });
+    const { addresses } = this.connection;
     const stream = await this.connection.stream(pb.ProducerServiceService.produceStream, { open }, this.deadline);
     this.stream = stream;
     let [isOpen, isLeaving, idleEnd] = [false, false, Infinity];
@@ -151,10 +160,12 @@ export class Lane {
       for (;;) {
         for (let answer = stream.take(); answer; answer = stream.take()) {
           if (answer instanceof AlmadiaError) throw answer;
+          const named = answer.goingAway?.endpoints ?? answer.opened?.leaders.map((leader) => leader.endpoint);
+          if (named) addresses.learn(stream.server, named);
           if (answer.opened && !this.handleOpened(answer.opened)) return;
           this.handle(answer);
           isOpen = true;
-          isLeaving ||= answer.goingAway !== undefined;
+          isLeaving ||= answer.goingAway !== undefined && addresses.hasOther(stream.server);
         }
         if (isLeaving && this.sent === 0) return this.connection.leave(stream.server);
         if (isOpen && !isLeaving) this.sendBatches(stream);
@@ -175,8 +186,7 @@ export class Lane {
   }
 
   /** Returns whether this stream can carry the batches. */
-  private handleOpened({ leaders, positions, producerEpoch, topicId, partitions, maxBatchBytes }: pb.ProduceStreamOpened): boolean {
-    this.connection.learn(leaders.map((leader) => leader.endpoint));
+  private handleOpened({ positions, producerEpoch, topicId, partitions, maxBatchBytes }: pb.ProduceStreamOpened): boolean {
     const [wasAttached, isOtherTopic] = [this.epoch !== 0n, this.topicId !== 0n && this.topicId !== topicId];
     if (isOtherTopic) this.startOver(partitions);
     this.topicId = topicId;
@@ -187,7 +197,10 @@ export class Lane {
         undefined,
         [...last.values()].reduce((most, each) => Math.max(most, each), 0),
       );
-    if (!wasAttached) this.adopt(last);
+    if (!wasAttached) {
+      this.adopt(last);
+      this.skipped = positions.filter((at) => at.skipped).map((at) => at.partition);
+    }
     this.partitions = Math.max(this.partitions, partitions);
     this.epoch = producerEpoch;
     this.maxBatchBytes = Number(maxBatchBytes) || 1 << 20;
@@ -220,9 +233,8 @@ export class Lane {
     for (const batch of this.batches) if (last.get(batch.partition) === 0) batch.firstSequence = 0;
   }
 
-  private handle({ ack, goingAway, partitions }: pb.ProduceStreamResponse): void {
+  private handle({ ack, partitions }: pb.ProduceStreamResponse): void {
     this.partitions = Math.max(partitions, this.partitions);
-    if (goingAway) this.connection.learn(goingAway.endpoints);
     if (ack) {
       const [batch] = this.batches.splice(0, 1);
       batch.results = ack.results;

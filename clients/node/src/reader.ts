@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+import { setImmediate as turn } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { type AlmadiaError, ofFailure } from './errors';
 import * as pb from './generated/v1';
 import { ANY, checkOptions, FLAG, mustBe, TEXT } from './options';
 import { type ReadRecord, recordsOf } from './records';
-import { positionOf, SOURCE_OPTIONS, Source, type SourceOptions, type Start } from './source';
+import { Link, onDataLossOf, positionOf, SOURCE_OPTIONS, type SourceOptions, type Start } from './link';
 
 const PARTITIONS = mustBe('an array of integers', (value) => Array.isArray(value) && value.every(Number.isInteger));
 
@@ -18,11 +19,14 @@ export interface ReaderOptions extends SourceOptions {
 }
 
 /** Reads a topic without a group: each record once and in order, across failovers. */
-export class Reader extends Source<pb.SubscribeRequest, pb.SubscribeResponse> {
+export class Reader extends Link<pb.SubscribeRequest, pb.SubscribeResponse> {
   private readonly offsets = new Map<number, bigint>();
   private ends?: Map<number, bigint>;
   /** Partitions that are to be read from their earliest record, which retention may still move. */
   private readonly unread = new Set<number>();
+  private records: Iterator<ReadRecord, undefined> = [].values();
+  private isStopped = false;
+  private reading?: Promise<unknown>;
 
   constructor(
     connection: Connection,
@@ -30,8 +34,42 @@ export class Reader extends Source<pb.SubscribeRequest, pb.SubscribeResponse> {
     private readonly options: ReaderOptions,
   ) {
     checkOptions('reader', options, { start: ANY, partitions: PARTITIONS, untilEnd: FLAG, ...SOURCE_OPTIONS });
-    super(connection, options, `reader of '${topic}'`, connection.timeoutMs);
+    super(connection, `reader of '${topic}'`, connection.timeoutMs);
     TEXT('topic', topic);
+  }
+
+  /** Leaving the loop closes the reader. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<ReadRecord, void> {
+    try {
+      for (;;) {
+        const record = this.take() ?? (await this.read());
+        if (!record) break;
+        yield record;
+      }
+    } finally {
+      await this.close();
+    }
+  }
+
+  /** Ends the loop after its current record. */
+  stop(): void {
+    this.isStopped = true;
+    this.stream?.wake();
+  }
+
+  async close(): Promise<void> {
+    this.stop();
+    this.connection.children.delete(this);
+    // The loop gets the error of its last read.
+    await Promise.allSettled([this.reading]);
+    this.drop();
+  }
+
+  /** @internal */
+  async start(): Promise<this> {
+    await this.reach();
+    this.connection.children.add(this);
+    return this;
   }
 
   protected async open() {
@@ -56,7 +94,7 @@ export class Reader extends Source<pb.SubscribeRequest, pb.SubscribeResponse> {
       startOffsets,
       stopOffsets,
       followGrowth: chosen.length === 0,
-      onDataLoss: this.onDataLoss,
+      onDataLoss: onDataLossOf(this.options),
     };
     const stream = await this.connection.stream(pb.ConsumerServiceService.subscribe, pb.SubscribeRequest.create(request), this.deadline, 2);
     stream.finish();
@@ -68,19 +106,35 @@ export class Reader extends Source<pb.SubscribeRequest, pb.SubscribeResponse> {
     return (hasMoved && error.metadata.given_up === undefined) || super.mayRetry(error);
   }
 
-  protected take(): ReadRecord | undefined {
+  protected handleInbox(): void {
+    this.handle(this.receive());
+  }
+
+  private take(): ReadRecord | undefined {
     return this.isStopped ? undefined : this.records.next().value;
   }
 
-  protected async advance(): Promise<ReadRecord | undefined> {
-    for (;;) {
-      const record = this.take();
-      if (record || this.isStopped || !this.handle(this.receive())) return record;
-    }
+  private read(): Promise<ReadRecord | undefined> {
+    const reading = this.next();
+    this.reading = reading;
+    return reading;
   }
 
-  protected async handleInbox(): Promise<void> {
-    this.handle(this.receive());
+  private async next(): Promise<ReadRecord | undefined> {
+    let idleEnd = Infinity;
+    await turn(); // A backlog must not starve the rest of the program.
+    while (!this.isStopped) {
+      await this.connect();
+      do {
+        const record = this.take();
+        if (record) return record;
+      } while (!this.isStopped && this.handle(this.receive()));
+      // Only a stream that works can show that there is nothing to read.
+      idleEnd = this.isWorking ? Math.min(idleEnd, performance.now() + (this.options.idleTimeoutMs ?? Infinity)) : Infinity;
+      if (performance.now() >= idleEnd) break;
+      if (!this.isStopped) await this.stream?.arrival(Math.min(1000, idleEnd - performance.now()));
+    }
+    return undefined;
   }
 
   private handle(answer: pb.SubscribeResponse | undefined): boolean {

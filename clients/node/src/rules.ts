@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Notices record ids and delivery times that would have no effect. Only a topic that gets one is asked for its rules.
 import { within } from './bell';
-import type { Connection } from './connection';
 import { AlmadiaError, make, refusal } from './errors';
 import * as pb from './generated/v1';
+import type { Log } from './log';
 import { DELIVER_AT } from './records';
 
 const CACHE_MS = 60_000;
@@ -13,6 +13,17 @@ const ID_LOOKUP_MS = 3_000;
 const SECONDS_BELOW = 1e11;
 
 export const RETENTION_ADVICE = 'Raise its retention.time, or name the queue group in its retention.group';
+
+/** What the rules need of a connection. */
+interface Caller {
+  readonly timeoutMs: number;
+  readonly log: Log;
+  call(
+    method: typeof pb.ProducerServiceService.getRecordRules,
+    request: pb.GetRecordRulesRequest,
+    deadline: number,
+  ): Promise<pb.GetRecordRulesResponse>;
+}
 
 interface Lookup {
   startTime: number;
@@ -42,7 +53,7 @@ export class Rules {
   private readonly windows = new Set<string>();
   private readonly pending = new Set<Promise<unknown>>();
 
-  constructor(private readonly connection: Connection) {}
+  constructor(private readonly connection: Caller) {}
 
   /** Warns of an id without a dedup window, and of a time that no queue understands. The record is sent anyway. */
   note(topic: string, record: pb.Record): void {
