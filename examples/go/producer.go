@@ -14,6 +14,7 @@ import (
 
 	pb "almadia.dev/almadia/v1"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 )
 
 const (
@@ -54,7 +55,7 @@ func (p *producer) send(records []*pb.Record) error {
 		ProducerId:      p.id,
 		ProducerEpoch:   p.epoch,
 		FirstSequence:   p.nextSequence,
-		RequireAllParts: true,
+		RequireAllParts: proto.Bool(true),
 	}
 	p.nextSequence += int64(len(records))
 	return p.cluster.retry(context.Background(), func(ctx context.Context, broker *grpc.ClientConn) error {
