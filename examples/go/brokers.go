@@ -106,7 +106,9 @@ func (f *failure) isTemporary() bool {
 	if class, ok := f.metadata["retry_class"]; ok {
 		return class == "BACKOFF" || class == "IF_IDEMPOTENT"
 	}
-	return f.code == codes.Unavailable || f.code == codes.Canceled || f.code == codes.DeadlineExceeded
+	// A proxy resets the stream with INTERNAL when its broker dies.
+	isReset := f.code == codes.Internal && f.reason == ""
+	return isReset || f.code == codes.Unavailable || f.code == codes.Canceled || f.code == codes.DeadlineExceeded
 }
 
 func (f *failure) Error() string {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"sync"
 	"time"
 
 	pb "almadia.dev/almadia/v1"
@@ -17,6 +18,10 @@ import (
 
 const (
 	creditBytes = 1 << 20
+	// The part of it that one partition may take, so that its backlog holds up no other.
+	partitionCreditBytes = creditBytes / 4
+	// The broker ends the stream if it hears nothing of this process for so long.
+	sessionTimeoutMs = 10_000
 	// An idle stream gets a progress message every 5 s.
 	silenceMax = 20 * time.Second
 )
@@ -29,7 +34,8 @@ func process(partition int32, offset int64, record *pb.Record) error {
 
 // consume is a member of the group until running ends. Each new stream starts at the committed offsets.
 func consume(running context.Context, cluster *brokers, topic, group, memberID string) error {
-	open := &pb.ConsumeOpen{Group: group, MemberId: memberID, Topics: []string{topic}}
+	open := &pb.ConsumeOpen{Group: group, MemberId: memberID, Topics: []string{topic},
+		SessionTimeoutMs: sessionTimeoutMs, PartitionCreditBytes: partitionCreditBytes}
 	for running.Err() == nil {
 		var joined *member
 		err := cluster.retry(running, func(ctx context.Context, broker *grpc.ClientConn) (err error) {
@@ -57,7 +63,9 @@ func consume(running context.Context, cluster *brokers, topic, group, memberID s
 // member is the state of one Consume stream.
 type member struct {
 	stream     pb.ConsumerService_ConsumeClient
+	sending    sync.Mutex // gRPC allows one Send at a time
 	cancel     context.CancelFunc
+	opened     *pb.ConsumeOpened
 	responses  chan *pb.ConsumeResponse
 	streamErr  error           // set before responses is closed
 	partitions map[int64]int32 // by partition session id
@@ -74,16 +82,33 @@ func join(ctx context.Context, broker *grpc.ClientConn, open *pb.ConsumeOpen) (*
 	m := &member{stream: stream, cancel: cancel, responses: make(chan *pb.ConsumeResponse), partitions: map[int64]int32{}}
 	go m.receive(streaming)
 	m.send(&pb.ConsumeRequest{Message: &pb.ConsumeRequest_Open{Open: open}})
-	m.grant(creditBytes)
+	m.grant(0, creditBytes)
 	first, err := m.next(ctx)
 	if err != nil {
 		cancel()
 		return nil, err
 	}
-	for _, topic := range first.GetOpened().GetMissingTopics() {
+	m.opened = first.GetOpened()
+	for _, topic := range m.opened.GetMissingTopics() {
 		log.Printf("waiting for the topic %q, which does not exist", topic)
 	}
+	// An older broker confirms no timeout, and would refuse a heartbeat.
+	if timeoutMs := m.opened.GetSessionTimeoutMs(); timeoutMs > 0 {
+		go m.sendHeartbeats(streaming, time.Duration(timeoutMs)*time.Millisecond/4)
+	}
 	return m, nil
+}
+
+// sendHeartbeats runs beside process, so that a slow record does not end the stream.
+func (m *member) sendHeartbeats(streaming context.Context, interval time.Duration) {
+	for {
+		select {
+		case <-time.After(interval):
+			m.send(&pb.ConsumeRequest{Message: &pb.ConsumeRequest_Heartbeat{Heartbeat: &pb.ConsumeHeartbeat{}}})
+		case <-streaming.Done():
+			return
+		}
+	}
 }
 
 // serve handles responses, and returns why it has stopped.
@@ -145,13 +170,18 @@ func (m *member) processAndCommit(part *pb.ConsumeRecords) error {
 	}
 	offsets := []*pb.SessionOffset{{PartitionSessionId: part.PartitionSessionId, NextOffset: part.NextOffset}}
 	m.send(&pb.ConsumeRequest{Message: &pb.ConsumeRequest_Commit{Commit: &pb.ConsumeCommit{Offsets: offsets}}})
-	m.grant(part.ChargedBytes)
+	m.grant(0, part.ChargedBytes)
+	if m.opened.GetPartitionCreditBytes() > 0 {
+		m.grant(part.PartitionSessionId, part.ChargedBytes)
+	}
 	return nil
 }
 
-func (m *member) grant(bytes int64) {
+// grant adds to the credit of a partition, or to that of the stream if the id is 0.
+func (m *member) grant(partitionSessionID, bytes int64) {
 	if bytes > 0 {
-		m.send(&pb.ConsumeRequest{Message: &pb.ConsumeRequest_Credit{Credit: &pb.ConsumeCredit{Bytes: bytes}}})
+		credit := &pb.ConsumeCredit{PartitionSessionId: partitionSessionID, Bytes: bytes}
+		m.send(&pb.ConsumeRequest{Message: &pb.ConsumeRequest_Credit{Credit: credit}})
 	}
 }
 
@@ -164,6 +194,8 @@ func (m *member) leave() {
 }
 
 func (m *member) send(request *pb.ConsumeRequest) {
+	m.sending.Lock()
+	defer m.sending.Unlock()
 	_ = m.stream.Send(request) // A failed Send has ended the stream, and Recv says why.
 }
 
