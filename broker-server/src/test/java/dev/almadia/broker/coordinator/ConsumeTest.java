@@ -541,6 +541,24 @@ class ConsumeTest {
   }
 
   @Test
+  void aNamedTopicThatWasCreatedWhileNoMemberRanIsReadWhole() {
+    createTopic("await-old", 1);
+    GroupStream first = GroupStream.open(broker(1), fromLatest("await", "await-old"));
+    first.awaitOwned(1);
+    first.leave();
+    GroupStream second = GroupStream.open(broker(1), fromLatest("await", "await-old", "await-new"));
+    second.awaitOwned(1);
+    second.leave();
+    createTopic("await-new", 1);
+    produce("await-new", 0, 0, 3);
+
+    GroupStream third = GroupStream.open(broker(1), fromLatest("await", "await-new"));
+
+    assertThat(third.awaitOwned(1).get(0).getStartOffset()).isZero();
+    third.leave();
+  }
+
+  @Test
   void aPartitionThatWasAddedWhileNoMemberRanIsReadWhole() {
     createTopic("added", 1);
     GroupStream first = GroupStream.open(broker(1), fromLatest("added", "added"));

@@ -28,6 +28,7 @@ final class ConsumerGroup {
   private String owner = Caller.NOBODY;
   private final GroupOffsets offsets = new GroupOffsets();
   private final HeldOffsets held = new HeldOffsets();
+  private final SubscriptionStarts starts = new SubscriptionStarts();
   private final NativeProtocol nativeProtocol;
   private ConsumerGroupConfig config = ConsumerGroupConfig.getDefaultInstance();
   private ClassicProtocol classic = ClassicProtocol.of(KafkaGroupRecord.getDefaultInstance());
@@ -78,6 +79,7 @@ final class ConsumerGroup {
     classic = ClassicProtocol.of(kept.getKafka());
     resets.addAll(kept.getResetsList());
     held.restore(kept.getHeldList());
+    starts.restore(kept.getSubscriptionStartsList());
     config = kept.getConfig();
     owner = kept.getOwner();
     kept.getPartitionsList()
@@ -109,9 +111,14 @@ final class ConsumerGroup {
   /** The heap of all but its offsets and its classic members. */
   long memberHeapBytes() {
     return nativeProtocol.heapBytes()
+        + starts.heapBytes()
         + held.bytes()
         + (long) HeapBytes.HELD * held.all().size()
         + (long) HeapBytes.HISTORY * resets.size();
+  }
+
+  SubscriptionStarts starts() {
+    return starts;
   }
 
   long metadataRevision() {
@@ -199,6 +206,7 @@ final class ConsumerGroup {
   long bytes() {
     return CheckpointBytes.ofGroup(name)
         + offsets.bytes()
+        + starts.heapBytes()
         + held.bytes()
         + CheckpointBytes.ofRecord(isConfigured() ? config : null)
         + nativeProtocol.bytes()
@@ -274,6 +282,7 @@ final class ConsumerGroup {
   GroupRecord record() {
     GroupRecord.Builder group =
         nativeProtocol.addTo(head()).addAllResets(resets).addAllHeld(held.all()).setOwner(owner);
+    group.addAllSubscriptionStarts(starts.records());
     for (PartitionRecord offset : offsets.all()) {
       PartitionRecord owner = nativeProtocol.owner(PartitionKey.of(offset.getSource()));
       group.addPartitions(owner == null ? offset : NativeProtocol.withOwner(offset, owner));

@@ -312,9 +312,13 @@ final class ConsumerGroupTable {
     if (group.classic().generation().getIsConsumer()) {
       group.store(group.classic().generation().toBuilder().clearIsConsumer().build(), index);
     }
+    List<String> topics = command.getRemembersTopics() ? join.getTopicsList() : List.of();
+    Map<String, Long> starts =
+        group.starts().join(topics, join.getMetadataRevision(), group.metadataRevision());
     groups.put(group.name(), group);
     return GroupResult.newBuilder()
         .setMemberEpoch(index)
+        .putAllTopicRevisions(starts)
         .setGroupRevision(group.metadataRevision())
         .setLastSessionId(lastSessionId)
         .build();

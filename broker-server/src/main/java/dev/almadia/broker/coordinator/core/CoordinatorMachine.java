@@ -14,7 +14,6 @@ import dev.almadia.broker.core.NewerFields;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupResult;
-import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.GroupsState;
 import dev.almadia.internal.v1.KafkaGroupChange;
 import dev.almadia.internal.v1.KafkaGroupRecord;
@@ -33,7 +32,6 @@ import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.StateMachine;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -198,18 +196,13 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
           GroupErrors.memberFenced(group, memberId, cause == null ? "removed" : cause);
       return view.setFailure(Failures.of(error)).build();
     }
-    Map<Long, Boolean> hasCommits = new HashMap<>();
     for (PartitionRecord partition : known.nativeProtocol().partitionsOf(memberId)) {
-      GroupSource source = partition.getSource();
-      view.addPartitions(
-          viewOf(partition, known.offsets().recordOf(source))
-              .setIsTopicNew(
-                  !hasCommits.computeIfAbsent(source.getTopicId(), known.offsets()::hasCommitIn)));
+      view.addPartitions(viewOf(partition, known.offsets().recordOf(partition.getSource())));
     }
     return view.setPaused(known.pausedUntilMs() != 0).build();
   }
 
-  private static MemberPartition.Builder viewOf(PartitionRecord partition, PartitionRecord offset) {
+  private static MemberPartition viewOf(PartitionRecord partition, PartitionRecord offset) {
     MemberPartition.Builder view =
         MemberPartition.newBuilder()
             .setPartitionSessionId(partition.getPartitionSessionId())
@@ -219,7 +212,7 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
     if (offset.hasCommittedOffset()) {
       view.setCommittedOffset(offset.getCommittedOffset());
     }
-    return view;
+    return view.build();
   }
 
   /** A group's revision, which every change except a commit raises; 0 if there is no such group. */

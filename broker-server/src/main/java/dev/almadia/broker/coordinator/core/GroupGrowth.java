@@ -43,7 +43,12 @@ final class GroupGrowth {
 
   private void add(GroupCommand command) {
     switch (command.getCommandCase()) {
-      case JOIN -> addMember(command.getJoin());
+      case JOIN -> {
+        addMember(command.getJoin());
+        if (command.getRemembersTopics()) {
+          memberBytes += group.starts().growthBy(command.getJoin().getTopicsList());
+        }
+      }
       case COMMIT -> command.getCommit().getOffsetsList().forEach(this::addOffset);
       case RESET -> {
         command.getReset().getOffsetsList().forEach(this::addOffset);

@@ -51,15 +51,6 @@ final class GroupOffsets {
     return first != null && first.topicId() == topicId;
   }
 
-  /** Whether a partition of the topic has a committed offset. */
-  boolean hasCommitIn(long topicId) {
-    return records
-        .subMap(new PartitionKey(topicId, 0), new PartitionKey(topicId + 1, 0))
-        .values()
-        .stream()
-        .anyMatch(PartitionRecord::hasCommittedOffset);
-  }
-
   /** Commits an offset. A give-back only lowers the committed one, and others only raise it. */
   void commit(OffsetToCommit offset, long timeMs) {
     PartitionRecord known = recordOf(offset.getSource());

@@ -35,6 +35,9 @@ public final class HeapBytes {
   /** A departed member, or the id of a reset. */
   static final int HISTORY = NESTED;
 
+  /** An entry of a linked map, with a boxed number. */
+  static final int MAP_ENTRY = 72;
+
   private HeapBytes() {}
 
   static long ofGroup(String name) {

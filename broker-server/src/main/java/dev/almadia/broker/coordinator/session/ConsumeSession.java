@@ -8,6 +8,8 @@ import dev.almadia.broker.coordinator.transaction.DecisionCalls;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.Async;
@@ -206,9 +208,12 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     ConsumeOpen options = decision.value();
     boolean isNamed = !options.getMemberId().isEmpty();
     ConsumeOpen named = isNamed ? options : options.toBuilder().setMemberId(newMemberId()).build();
+    SessionContext context =
+        new SessionContext(
+            broker, services.reads(), services.decisions(), call, named, outbox, executor);
     state = State.JOINING;
     if (missingTopics(named).isEmpty()) {
-      begin(named, isNamed);
+      begin(context, isNamed);
       return;
     }
     Async.whenDone(
@@ -217,7 +222,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
             executor.handOff(
                 () -> {
                   mayLackTopics = thrown != null;
-                  begin(named, isNamed);
+                  begin(context, isNamed);
                 }));
   }
 
@@ -227,17 +232,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         .toList();
   }
 
-  private void begin(ConsumeOpen options, boolean isNamed) {
-    SessionContext context =
-        new SessionContext(
-            broker,
-            services.reads(),
-            services.decisions(),
-            call,
-            options,
-            broker.image().revision(),
-            outbox,
-            executor);
+  private void begin(SessionContext context, boolean isNamed) {
     if (context.isExactlyOnce()) {
       Async.whenDone(
           services.decisions().begin(context.options().getGroup(), call),
@@ -258,6 +253,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         GroupCommand.newBuilder()
             .setGroup(named.getGroup())
             .setOwner(context.call().caller().principal())
+            .setRemembersTopics(Features.isUsed(Feature.SUBSCRIPTION_STARTS, broker.image()))
             .setJoin(
                 MemberOptions.join(named)
                     .addAllPrincipals(context.patternPrincipals())

@@ -134,50 +134,38 @@ final class MemberAssignment {
       boolean resumed = partition.sessionId() <= joined.getLastSessionId();
       assign(partition, start, Math.max(start, localHighWatermark(partition.source())), resumed);
     } else {
-      findStart(partition, given);
+      findStart(partition);
     }
   }
 
   /** Nothing is committed. A partition that is younger than the subscription is read whole. */
-  private void findStart(OwnedPartition partition, MemberPartition given) {
+  private void findStart(OwnedPartition partition) {
     GroupSource source = partition.source();
     TopicImage topic = broker.image().topic(source.getTopic());
     if (topic == null
         || topic.topicId() != source.getTopicId()
         || source.getPartition() >= topic.partitions().size()) {
       // The coordinator's metadata differs from this broker's.
-      findStartAgain(partition, given);
+      findStartAgain(partition);
       return;
     }
+    long subscribedRevision =
+        joined.getTopicRevisionsOrDefault(source.getTopic(), joined.getGroupRevision());
     Position position =
-        topic.createdRevision(source.getPartition()) > subscribedRevision(topic, given)
+        topic.createdRevision(source.getPartition()) > subscribedRevision
             ? Position.newBuilder().setEarliest(Earliest.getDefaultInstance()).build()
             : context.options().getInitialPosition();
     finder.find(
         partition.source(),
         position,
         () -> partition.is(Phase.STARTING),
-        found -> commitStart(partition, given, found),
-        error -> findStartAgain(partition, given));
-  }
-
-  /**
-   * The metadata revision from which a partition counts as subscribed. A group stores no history of
-   * its subscriptions. So a named topic counts from this member's join. A pattern counts from the
-   * group's creation, and so does a partition that was added to a topic which the group has read:
-   * both must cover the time in which no member ran.
-   */
-  private long subscribedRevision(TopicImage topic, MemberPartition given) {
-    boolean isAddedToReadTopic =
-        given.getSource().getPartition() >= topic.partitionsAt(0) && !given.getIsTopicNew();
-    return isAddedToReadTopic || !context.options().getTopicGlob().isEmpty()
-        ? joined.getGroupRevision()
-        : context.openedRevision();
+        found -> commitStart(partition, found),
+        error -> findStartAgain(partition));
   }
 
   /** Retries instead of releasing the partition: another member would fail the same way. */
-  private void findStartAgain(OwnedPartition partition, MemberPartition given) {
-    retryStart(partition, () -> findStart(partition, given));
+  private void findStartAgain(OwnedPartition partition) {
+    retryStart(partition, () -> findStart(partition));
   }
 
   private void retryStart(OwnedPartition partition, Runnable step) {
@@ -195,7 +183,7 @@ final class MemberAssignment {
    * Commits the start offset before the first read. The next owner then starts there too, even if
    * the position was "latest" and this member never committed.
    */
-  private void commitStart(OwnedPartition partition, MemberPartition given, ResolvedOffset found) {
+  private void commitStart(OwnedPartition partition, ResolvedOffset found) {
     membership.commit(
         List.of(
             OffsetToCommit.newBuilder()
@@ -209,7 +197,7 @@ final class MemberAssignment {
             membership.fail(Statuses.errorOf(result.getFailure()));
           } else if (result.hasFailure()) {
             // The partition has probably moved, as the next watch will show.
-            findStartAgain(partition, given);
+            findStartAgain(partition);
           } else if (partition.is(Phase.STARTING)) {
             assign(partition, result.getCommittedOffset(), found.getHighWatermark(), false);
           }

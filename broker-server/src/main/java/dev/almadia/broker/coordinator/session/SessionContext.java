@@ -19,7 +19,6 @@ import java.util.List;
  * The objects that the parts of one session share.
  *
  * @param options the client's {@code open} message, with defaults filled in
- * @param openedRevision the metadata revision that this broker had when the member began to join
  */
 record SessionContext(
     BrokerContext broker,
@@ -27,7 +26,6 @@ record SessionContext(
     DecisionCalls decisions,
     CallContext call,
     ConsumeOpen options,
-    long openedRevision,
     Outbox outbox,
     StreamExecutor executor) {
   long nanoTime() {

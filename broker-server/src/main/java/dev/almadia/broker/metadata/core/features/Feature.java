@@ -116,7 +116,9 @@ public enum Feature {
   /** Groups, transactional ids, queues and schemas record the principal that they belong to. */
   OWNERS("owners", 4),
   /** An at-most-once member can lower the committed offset to its first unprocessed record. */
-  GIVE_BACKS("give-backs", 5);
+  GIVE_BACKS("give-backs", 5),
+  /** A group remembers since when it names each topic. */
+  SUBSCRIPTION_STARTS("subscription-starts", 5);
 
   private final String apiName;
   private final int level;

@@ -34,6 +34,9 @@ public final class FrozenLimits {
   /** Resets that a group remembers by their request id: as many as may be repeated at a time. */
   public static final int RESETS_OF_GROUP_MAX = 20;
 
+  /** Topics of which a group remembers the first subscription: twice what a member may name. */
+  public static final int SUBSCRIPTION_STARTS_MAX = 2_000;
+
   /** How long a reset's request id is remembered; far longer than any retry. */
   public static final long RESET_KNOWN_MS = 3_600_000;
 
