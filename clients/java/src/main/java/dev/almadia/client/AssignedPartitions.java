@@ -82,6 +82,9 @@ final class AssignedPartitions {
   /** The partitions whose onRevoke has not begun. */
   private final Map<TopicPartition, OwnedPartition> revocations = new LinkedHashMap<>();
 
+  /** The partitions whose onRevoke is running. */
+  private final Set<TopicPartition> inOnRevoke = new HashSet<>();
+
   /** Failures that the next polls throw. */
   private final Deque<AlmadiaException> failures = new ArrayDeque<>();
 
@@ -139,8 +142,9 @@ final class AssignedPartitions {
     return null;
   }
 
+  /** A new assignment gives no records until the onRevoke of the previous one has returned. */
   private void line(OwnedPartition partition) {
-    if (!partition.isQueued && partition.isReady()) {
+    if (!partition.isQueued && partition.isReady() && !hasOnRevoke(partition.source)) {
       partition.isQueued = true;
       ready.add(partition);
     }
@@ -253,8 +257,15 @@ final class AssignedPartitions {
     }
   }
 
+  private boolean hasOnRevoke(TopicPartition source) {
+    return revocations.containsKey(source) || inOnRevoke.contains(source);
+  }
+
   private void awaitOnRevoke(OwnedPartition partition) {
-    if (options.onRevoke() != null && !partition.awaitsOnRevoke && !partition.isReleased) {
+    if (options.onRevoke() != null
+        && !partition.awaitsOnRevoke
+        && !partition.isReleased
+        && !hasOnRevoke(partition.source)) {
       partition.awaitsOnRevoke = true;
       revocations.put(partition.source, partition);
     }
@@ -333,6 +344,7 @@ final class AssignedPartitions {
   @Nullable OwnedPartition nextRevocation() {
     for (OwnedPartition partition : revocations.values()) {
       if (!partition.isBusy()) {
+        inOnRevoke.add(partition.source);
         return revocations.remove(partition.source);
       }
     }
@@ -341,8 +353,11 @@ final class AssignedPartitions {
 
   void onRevokeEnded(OwnedPartition partition) {
     partition.awaitsOnRevoke = false;
-    if (owns(partition)) {
-      settle(partition);
+    inOnRevoke.remove(partition.source);
+    OwnedPartition present = owned.get(partition.source);
+    if (present != null) {
+      settle(present);
+      line(present);
     }
   }
 

@@ -460,10 +460,6 @@ final class GroupMembership implements ConsumeConnection.Listener {
       end(why);
       return;
     }
-    if (isExpired) {
-      awaySinceNanos = null;
-      assignment.loseStale();
-    }
     if (failuresInRow >= FAILURES_LOGGED) {
       callbacks.add(() -> log.disconnected(why));
     }

@@ -176,7 +176,7 @@ final class OwnedPartition {
    * seek's target again, so those do not count. While the target is unknown, nothing counts.
    */
   long committable(long offset) {
-    return sought == null ? offset : Math.min(offset, sought.getOffset());
+    return sought == null || sought.hasLatest() ? offset : Math.min(offset, sought.getOffset());
   }
 
   /** Whether all records that were processed are committed. */

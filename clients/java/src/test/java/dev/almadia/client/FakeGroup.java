@@ -50,6 +50,7 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
 
   private final Map<Integer, Long> givenBack = new TreeMap<>();
   private final List<Integer> released = new ArrayList<>();
+  private boolean isForgotten;
   private @Nullable Session session;
   private long lastSessionId;
   private int streams;
@@ -148,6 +149,11 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
                     .setFailure(Failure.newBuilder().setCode(11).setReason(reason))));
   }
 
+  /** The member's resume window is over, so its next streams begin anew. */
+  synchronized void forgetMember() {
+    isForgotten = true;
+  }
+
   /** Ends the stream; the next one is refused as well if {@code next} is not null. */
   synchronized void breakStream(Throwable error, @Nullable Throwable next) {
     refusal = next;
@@ -189,7 +195,7 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
             out.onError(refusal);
             return;
           }
-          boolean isResumed = streams > 1;
+          boolean isResumed = streams > 1 && !isForgotten;
           mine = new Session(out);
           session = mine;
           mine.say(

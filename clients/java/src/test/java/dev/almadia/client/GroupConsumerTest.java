@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.TopicPartition;
 import io.grpc.Status;
@@ -260,14 +261,70 @@ class GroupConsumerTest {
     start(1, 10);
     try (GroupConsumer consumer = client.consumer(options(), this::note)) {
       await().until(() -> group.committed(0) == 10);
-      group.breakStream(
-          ScriptedServer.error(
-              ErrorReason.ERROR_REASON_MEMBER_FENCED, "away", Map.of("cause", "expired")),
-          null);
-      group.append(0, 10);
-      await().until(() -> group.committed(0) == 20);
+      group.forgetMember();
+      expireStream();
       assertThat(events).contains("lost 0");
       assertThat(consumer.assignment()).hasSize(1);
+    }
+  }
+
+  @Test
+  void aSessionTimeoutCostsNoPartitionWithinTheResumeWindow() throws Exception {
+    start(1, 10);
+    try (GroupConsumer consumer = client.consumer(options(), this::note)) {
+      await().until(() -> group.committed(0) == 10);
+      expireStream();
+      assertThat(events).isEmpty();
+      assertThat(consumer.assignment()).hasSize(1);
+    }
+  }
+
+  /** Returns when the next stream has committed ten further records. */
+  private void expireStream() {
+    group.breakStream(
+        ScriptedServer.error(
+            ErrorReason.ERROR_REASON_MEMBER_FENCED, "away", Map.of("cause", "expired")),
+        null);
+    group.append(0, 10);
+    await().until(() -> group.committed(0) == 20);
+  }
+
+  @Test
+  void aPartitionThatComesBackWaitsForItsOnRevoke() throws Exception {
+    start(2, 0);
+    CompletableFuture<Void> mayReturn = new CompletableFuture<>();
+    ConsumerOptions sink =
+        options()
+            .withThreads(2)
+            .withOnRevoke(
+                partition -> {
+                  events.add("callback");
+                  mayReturn.join();
+                });
+    try (GroupConsumer consumer = client.consumer(sink, this::note)) {
+      await().until(() -> consumer.assignment().size() == 2);
+      group.take(0);
+      await().until(() -> events.contains("callback"));
+      group.give(0);
+      group.append(0, 5);
+      group.append(1, 5);
+      await().until(() -> group.committed(1) == 5);
+      List<Long> duringCallback = List.copyOf(handledOf(0));
+      mayReturn.complete(null);
+      await().until(() -> group.committed(0) == 5);
+      assertThat(duringCallback).isEmpty();
+    }
+  }
+
+  @Test
+  void aCommitAfterASeekToTheEndCoversTheProcessedRecords() throws Exception {
+    start(1, 20);
+    try (GroupConsumer consumer = client.consumer(options().withManualCommits())) {
+      int count = poll(consumer).size();
+      consumer.seek(
+          FakeGroup.at(0), Position.newBuilder().setLatest(Latest.getDefaultInstance()).build());
+      consumer.commit();
+      assertThat(group.committed(0)).isEqualTo(count);
     }
   }
 
