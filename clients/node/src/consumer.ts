@@ -217,7 +217,10 @@ export class Consumer {
     this.member.changed.ring();
   }
 
-  /** Commits what is processed. Unless the member id is stable, it leaves the group, so that other members take over at once. */
+  /**
+   * Commits what is processed. Unless the member id is stable, it leaves the group, so that other members take over at once. It waits until
+   * `run` has ended, so a handler must call `stop` instead.
+   */
   close(): Promise<void> {
     this.stop();
     this.connection.children.delete(this);

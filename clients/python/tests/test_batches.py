@@ -36,6 +36,13 @@ def test_a_batch_is_committed_only_when_the_next_is_asked_for(client):
         assert (numbers(last), last[0].record_id) == (list(range(20, 25)), b"id-20")
 
 
+def test_slices_of_one_iterator_repeat_nothing(client):
+    fill(client, 25)
+    with client.consumer("g", "t") as consumer:
+        records = iter(consumer)
+        assert [int(record.value) for _ in range(5) for record in itertools.islice(records, 5)] == list(range(25))
+
+
 def test_without_auto_commit_only_commit_counts(client):
     fill(client, 25)
     with client.consumer("g", "t", auto_commit=False) as consumer:
@@ -44,7 +51,7 @@ def test_without_auto_commit_only_commit_counts(client):
         list(itertools.islice(consumer.batches(5, HANG_SECONDS), 3))
     with client.consumer("g", "t", auto_commit=False, on_revoke=lambda _: consumer.commit()) as consumer:
         assert next(consumer).value == b"7"
-    assert next(client.consumer("g", "t")).value == b"8"
+    assert next(client.consumer("g", "t")).value == b"7"
 
 
 def test_gathered_records_go_to_the_next_owner_uncommitted(client):

@@ -21,7 +21,7 @@ from ._reader import ReaderCore
 from ._records import Data, Headers, Record, serialize
 from ._rules import Delay, due_ms_of
 from ._source import Source
-from ._steps import blocking, run
+from ._steps import T, blocking, run
 from ._transaction import TransactionCore
 from ._worker import WorkerCore
 from .v1.queue_service_pb2 import SETTLE_ACTION_RETURN
@@ -58,6 +58,16 @@ class Producer(ProducerHandle):
         self.close()
 
 
+class _Loop(Iterator[T]):
+    """One loop over a consumer. Passing it to `islice` or `zip` does not begin another one."""
+
+    def __init__(self, advance: Callable[[], T]) -> None:
+        self._advance = advance
+
+    def __next__(self) -> T:
+        return self._advance()
+
+
 class _Records(Source):
     def __enter__(self: S) -> S:
         run(self._start())
@@ -66,9 +76,9 @@ class _Records(Source):
     def __exit__(self, *_: object) -> None:
         run(self._close())
 
-    def __iter__(self: S) -> S:
+    def __iter__(self) -> Iterator[Record]:
         self._begin_loop()
-        return self
+        return _Loop(self.__next__)
 
     def __next__(self) -> Record:
         record = self._take()
@@ -125,9 +135,9 @@ class _Batches:
     def __init__(self, consumer: Consumer, max_records: int, max_wait: float) -> None:
         self._consumer, self._limits = consumer, (max_records, max_wait)
 
-    def __iter__(self) -> "_Batches":
+    def __iter__(self) -> Iterator[list[Record]]:
         self._consumer._begin_loop()
-        return self
+        return _Loop(self.__next__)
 
     def __next__(self) -> list[Record]:
         if (batch := run(self._consumer._next_batch(*self._limits))) is None:

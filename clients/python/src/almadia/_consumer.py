@@ -123,8 +123,8 @@ class ConsumerCore(Source):
             [found] = (yield from self._connection.call("ConsumerService/ResolveOffsets", request, reads.ResolveOffsetsResponse)).offsets
             if found.HasField("failure"):
                 raise errors.of_failure(found.failure)
-            to = found.offset
-        if (offset := operator.index(to)) < 0:
+            offset = int(found.offset)
+        elif (offset := operator.index(to)) < 0:
             raise ValueError(f"an offset is at least 0, not {offset}")
         with self._lock:
             self._assignment.seek(owned, offset)
