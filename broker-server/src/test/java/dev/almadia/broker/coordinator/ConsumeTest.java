@@ -578,10 +578,11 @@ class ConsumeTest {
 
   @Test
   void atMostOnceTheNextOwnerGetsWhatWasGivenBack() {
-    createTopic("back", 1);
-    produce("back", 0, 0, 10);
+    createTopic("given-back", 1);
+    produce("given-back", 0, 0, 10);
     var terms =
-        GroupStream.terms("back", "back").setDelivery(DeliveryMode.DELIVERY_MODE_AT_MOST_ONCE);
+        GroupStream.terms("given-back", "given-back")
+            .setDelivery(DeliveryMode.DELIVERY_MODE_AT_MOST_ONCE);
     GroupStream first = GroupStream.open(broker(1), terms).credit(PLENTY, PLENTY);
     first.awaitValues(10);
     ConsumeRequest.Builder giveBack = ConsumeRequest.newBuilder();
@@ -593,7 +594,7 @@ class ConsumeTest {
         .setNextOffset(4);
     first.send(giveBack);
     first.one(ConsumeResponse::hasCommitted, ConsumeResponse::getCommitted, any -> true);
-    produce("back", 0, 10, 12);
+    produce("given-back", 0, 10, 12);
     first.leave();
 
     GroupStream second = GroupStream.open(broker(2), terms).credit(PLENTY, PLENTY);
@@ -619,10 +620,11 @@ class ConsumeTest {
 
   @Test
   void aPartitionBeginsWithItsOwnCreditIfTheClientAsksForThat() {
-    createTopic("share", 1);
-    produce("share", 0, 0, 5);
+    createTopic("own-credit", 1);
+    produce("own-credit", 0, 0, 5);
     GroupStream member =
-        GroupStream.open(broker(1), GroupStream.terms("share", "share").setPartitionCreditBytes(1));
+        GroupStream.open(
+            broker(1), GroupStream.terms("own-credit", "own-credit").setPartitionCreditBytes(1));
     member.credit(PLENTY, PLENTY);
     long sessionId = member.awaitOwned(1).get(0).getPartitionSessionId();
 

@@ -71,7 +71,7 @@ public final class ProduceStreamOpener {
   }
 
   /** Opens the stream's producer in those of these partitions that its opening has skipped. */
-  CompletableFuture<?> openSkipped(
+  CompletableFuture<Ok> openSkipped(
       Opened stream, TopicImage topic, List<BatchParts.Part> parts, CallContext call) {
     List<Integer> due =
         parts.stream()
@@ -81,13 +81,17 @@ public final class ProduceStreamOpener {
             .toList();
     StreamNumbering numbering = stream.numbering();
     if (due.isEmpty() || numbering == null) {
-      return CompletableFuture.completedFuture(null);
+      return CompletableFuture.completedFuture(Ok.OK);
     }
     long epoch = stream.answer().getProducerEpoch();
     // The opening's session is not known here. Only its own retries compare it, and they are over.
     return openings
         .inherit(topic, new ProducerEpochEntry(numbering.producerId(), epoch, epoch), due, call)
-        .thenRun(() -> due.forEach(stream.skipped()::remove));
+        .thenApply(
+            opened -> {
+              due.forEach(stream.skipped()::remove);
+              return Ok.OK;
+            });
   }
 
   private static Decision<Ok> check(OpaqueProduceStreamOpen request) {

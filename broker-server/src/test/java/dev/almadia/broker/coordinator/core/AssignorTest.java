@@ -110,7 +110,8 @@ class AssignorTest {
     List<Integer> local = readers.stream().filter(i -> random.nextBoolean()).toList();
     List<Integer> holders =
         random.ints(random.nextInt(partitionsMax + 1), NOBODY, members).boxed().toList();
-    return ofOneTopic(readers, local, holders);
+    // Each partition has a topic of its own, so that no move is made to balance a topic.
+    return new Pool(readers, local, holders, random.longs(holders.size()).boxed().toList());
   }
 
   /**
