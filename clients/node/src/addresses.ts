@@ -57,11 +57,11 @@ export class Addresses {
     if (this.given.includes(server)) this.failures = 0;
   }
 
-  /** Notes the addresses that a broker has named. */
+  /** Notes the addresses that a broker has named. A stream also calls it when it opens, because a stopping broker may not tell its id. */
   learn(teller: string, servers: string[]): void {
     const added = [...new Set(servers)].filter((server) => server && !this.given.includes(server) && !this.learned.includes(server));
     this.learned = [...this.learned, ...added].slice(-LEARNED_MAX);
-    if (this.learned.length > 0 && (added.length > 0 || !this.clusterId) && this.given.includes(teller))
+    if ((added.length > 0 || !this.clusterId) && this.given.includes(teller))
       this.probe(teller, (clusterId) => {
         this.clusterId = clusterId;
       });

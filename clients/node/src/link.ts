@@ -113,6 +113,7 @@ export abstract class Link<Request, Answer extends { goingAway?: pb.GoingAway }>
         this.drop();
       }
     } else {
+      if (!this.hasAnswered) this.connection.addresses.learn(this.stream.server, []);
       this.hasAnswered = true;
       if (this.obstacle) this.endOutage();
       return message;

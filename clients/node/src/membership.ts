@@ -121,7 +121,9 @@ export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
   private async keep(): Promise<void> {
     try {
       while (this.endTime === undefined || (this.stream && performance.now() < this.endTime)) {
-        await this.connect();
+        await this.pause();
+        // A stream that opened after the close would fence a successor with the same id.
+        if (this.endTime === undefined) await this.connect();
         await this.stream?.arrival(this.tickTime + TICK_MS - performance.now());
         if (this.connection.isClosed) throw new Error('the client is closed');
         this.handleInbox();

@@ -28,7 +28,7 @@ class Addresses:
         self._probe, self._turn = probe, random.randrange(len(self._given))
         self._learned: list[str] = []
         self._cluster_id = ""
-        """That of the last broker that named new addresses at a given one."""
+        """That of the last broker that was asked at a given address."""
         self._failures = 0
         """Of given addresses, since one of them has answered."""
         self._fallback: tuple[str, float] | None = None
@@ -58,9 +58,10 @@ class Addresses:
             self._failures = 0
 
     def learn(self, teller: str, servers: Iterable[str]) -> None:
+        """A stream calls it when it opens too, because a broker that is going away may no longer tell its cluster's id."""
         new = [server for server in dict.fromkeys(servers) if server and server not in self._given + self._learned]
         self._learned = (self._learned + new)[-LEARNED_MAX:]
-        if self._learned and (new or not self._cluster_id) and teller in self._given:
+        if (new or not self._cluster_id) and teller in self._given:
             self._probe(teller, lambda cluster_id: setattr(self, "_cluster_id", cluster_id))
 
     def leave(self, server: str) -> None:

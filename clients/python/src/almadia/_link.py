@@ -66,6 +66,8 @@ class Link(abc.ABC):
                 self._connection.leave(stream.server)
                 self._drop()
         else:
+            if not self._has_answered:
+                self._connection.learn(stream.server, ())
             self._has_answered, self._has_reached, self._failures = True, True, 0
             self._outage.end()
             return message

@@ -111,7 +111,9 @@ class Membership(Link):
 
     def _keep(self) -> Steps[None]:
         while not (self._is_leaving and (self._stream is None or time.monotonic() >= self._end_time)):
-            yield from self._connect()
+            yield from self._pause()
+            if not self._is_leaving:  # A stream that opened now would fence a successor with the same id.
+                yield from self._connect()
             if self._stream:
                 yield self._arrival(self._stream, self._tick_time + TICK_SECONDS)
             with self.lock:
