@@ -451,8 +451,8 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.group.stalled.members",
       "members",
-      "Members connected to this broker that hold records and have shown no"
-          + " progress for a minute"),
+      "Members connected to this broker that report a stopped partition, or hold records and have"
+          + " shown no progress for a minute"),
   GROUP_DELIVERED_RECORDS(
       Kind.COUNTER,
       "almadia.group.delivered.records",

@@ -169,7 +169,7 @@ class TransactionTest {
             ErrorReason.ERROR_REASON_TRANSACTION_OVER, "over", Map.of("state", "committed")));
     assertThat(inDoubt().commit().getRecordsList()).isEmpty();
 
-    abortErrors.add(Status.INTERNAL.asRuntimeException());
+    abortErrors.add(Status.UNIMPLEMENTED.asRuntimeException());
     assertFails(inDoubt(), "TRANSACTION_LIMIT", Outcome.UNKNOWN);
   }
 
