@@ -162,6 +162,9 @@ class Group:
         except (Failed, OSError):
             return {}
 
+    def member_states(self) -> list[str]:
+        return [each["state"] for each in self.state().get("members", ())]
+
     def column(self, field: str) -> dict[tuple[str, int], Any]:
         rows = self.state().get("partitions", ())
         return {(row["source"]["topic"], row["source"].get("partition", 0)): row[field] for row in rows if field in row}

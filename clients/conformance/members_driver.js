@@ -4,7 +4,12 @@ const { createInterface } = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Client } = require('almadia');
 
-const TIMES = { resume_window: 'resumeWindowMs', revoke_timeout: 'revokeTimeoutMs', session_timeout: 'sessionTimeoutMs', idle: 'idleTimeoutMs' };
+const TIMES = {
+  resume_window: 'resumeWindowMs',
+  revoke_timeout: 'revokeTimeoutMs',
+  session_timeout: 'sessionTimeoutMs',
+  idle: 'idleTimeoutMs',
+};
 const FAILURE = new Error('the program opens a new consumer');
 const QUIT = new Error('the program closes its consumer');
 

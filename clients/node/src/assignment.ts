@@ -137,7 +137,8 @@ export class Assignment {
     if (revoked) this.lose([owned]);
     if (owned.seeks > 0) return;
     if (progress) owned.isCaughtUp = [pb.WaitReason.WAIT_REASON_CAUGHT_UP, pb.WaitReason.WAIT_REASON_PAUSED].includes(progress.reason);
-    if (dataLoss) this.log.warn(`offsets ${dataLoss.fromOffset} to ${dataLoss.toOffset - 1n} of ${nameOf(owned.source)} were removed unread`);
+    if (dataLoss)
+      this.log.warn(`offsets ${dataLoss.fromOffset} to ${dataLoss.toOffset - 1n} of ${nameOf(owned.source)} were removed unread`);
     if (partitionError?.failure && this.failures.length < FAILURES_MAX) this.failures.push(ofFailure(partitionError.failure));
   }
 
@@ -241,7 +242,9 @@ export class Assignment {
     const offsets = due.map((owned) => pb.SessionOffset.create({ partitionSessionId: owned.sessionId, nextOffset: BigInt(owned.sent) }));
     // A transaction cannot be split.
     while (offsets.length > 0)
-      this.say({ commit: pb.ConsumeCommit.create({ ...transaction, offsets: offsets.splice(0, transaction ? Infinity : COMMIT_OFFSETS_MAX) }) });
+      this.say({
+        commit: pb.ConsumeCommit.create({ ...transaction, offsets: offsets.splice(0, transaction ? Infinity : COMMIT_OFFSETS_MAX) }),
+      });
   }
 
   private assign({ source = pb.TopicPartition.create(), partitionSessionId: sessionId, startOffset, resumed }: pb.ConsumeAssigned): void {
@@ -264,7 +267,8 @@ export class Assignment {
     for (const { partitionSessionId, committedOffset, failure } of results) {
       const owned = this.sessions.get(partitionSessionId);
       const error = failure && ofFailure(failure);
-      if (error && !(owned && error.isTemporary)) this.log.warn(`a commit was refused, so its records will be read again: ${error.message}`);
+      if (error && !(owned && error.isTemporary))
+        this.log.warn(`a commit was refused, so its records will be read again: ${error.message}`);
       if (!owned) continue;
       if (!error) owned.committed = Math.max(owned.committed, Number(committedOffset));
       else if (error.isTemporary) owned.sent = owned.committed;

@@ -6,13 +6,13 @@ import { AlreadyExistsError, NotFoundError } from './errors';
 import * as pb from './generated/v1';
 import type { Job } from './job';
 import { printable } from './json';
+import { positionOf, type Start } from './link';
 import { ANY, between, checkedConfig, checkOptions, differences, FLAG, isFields, TEXT, TEXTS } from './options';
 import { Producer, type ProducerOptions } from './producer';
 import { Queue } from './queue';
 import { Reader, type ReaderOptions } from './reader';
 import { type Data, encode, type ReadRecord, recordOf, type SendOptions } from './records';
 import { type DecodedData, type DecodedRecord, type DecodeOptions, decodeAll, type EncodeOptions, encodeAll } from './schemas';
-import { positionOf, type Start } from './link';
 import { Transaction, type TransactionOptions } from './transaction';
 import { Worker, type WorkerOptions } from './worker';
 

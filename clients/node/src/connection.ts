@@ -226,7 +226,15 @@ export class Connection {
         if (!error) this.addresses.answered(server);
         resolve(error ? { error, server } : { answer: answer as Answer });
       };
-      const call = this.channel(server).makeUnaryRequest(method.path, () => data, method.responseDeserialize, request, headers, options, end);
+      const call = this.channel(server).makeUnaryRequest(
+        method.path,
+        () => data,
+        method.responseDeserialize,
+        request,
+        headers,
+        options,
+        end,
+      );
       signal?.addEventListener('abort', cancel);
     });
   }

@@ -489,7 +489,8 @@ export class Consumer {
       const due = goals.filter(({ owned, goal }) => owned.committed < Math.min(goal, partitions.goalOf(owned)));
       if (due.length === 0) return;
       for (const { owned } of due) {
-        if (owned.isGone) throw make(`The member has lost ${nameOf(owned.source)} before its commit was confirmed`, 'ABORTED', 'COMMIT_STALE');
+        if (owned.isGone)
+          throw make(`The member has lost ${nameOf(owned.source)} before its commit was confirmed`, 'ABORTED', 'COMMIT_STALE');
         if (owned.refusal) throw owned.refusal;
       }
       if (performance.now() >= deadline)

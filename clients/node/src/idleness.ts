@@ -10,6 +10,11 @@ const SETTLE_MS = 500;
 // A group that has no partitions so long after a join reads only topics that do not exist.
 const ASSIGN_MS = 3_000;
 
+function isSubscribed({ topics, topicGlob }: pb.ConsumeOpen, topic: string): boolean {
+  const pattern = topicGlob.replace(/[^\w-]/g, (sign) => ({ '*': '.*', '?': '.' })[sign] ?? `\\${sign}`);
+  return topics.includes(topic) || new RegExp(`^${pattern}$`).test(topic);
+}
+
 /** Only a member that has its partitions, and has read them to their ends, can show that there is nothing to read. */
 export class Idleness {
   private activeTime = 0;
@@ -55,6 +60,7 @@ export class Idleness {
       const owners = group?.members.filter((member) => member.partitions > 0) ?? [];
       return (
         (owners.length > 0 || performance.now() > this.member.openedTime + ASSIGN_MS) &&
+        !group?.partitions.some(({ memberId, source }) => !memberId && isSubscribed(opening, source?.topic ?? '')) &&
         group?.state !== pb.GroupState.GROUP_STATE_BALANCING &&
         (owners.find((member) => member.memberId === opening.memberId)?.partitions ?? 0) === assignment.owned.size &&
         !owners.some((member) => member.state === pb.MemberState.MEMBER_STATE_AWAY)

@@ -3,9 +3,9 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { type AlmadiaError, ofFailure } from './errors';
 import * as pb from './generated/v1';
+import { Link, onDataLossOf, positionOf, SOURCE_OPTIONS, type SourceOptions, type Start } from './link';
 import { ANY, checkOptions, FLAG, mustBe, TEXT } from './options';
 import { type ReadRecord, recordsOf } from './records';
-import { Link, onDataLossOf, positionOf, SOURCE_OPTIONS, type SourceOptions, type Start } from './link';
 
 const PARTITIONS = mustBe('an array of integers', (value) => Array.isArray(value) && value.every(Number.isInteger));
 

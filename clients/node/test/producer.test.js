@@ -163,7 +163,10 @@ test('an idle stream ends, and the next one continues its sequences', async (con
   await Promise.all([stream.ack(), first, once(stream.call, 'cancelled')]);
   const second = reasonOf(client.send('t', 'y'));
   const next = await open();
-  assert.deepEqual([next.request, (await next.batch()).firstSequence], [{ ...stream.request, producerEpoch: 1n, skipUnavailable: false }, 2n]);
+  assert.deepEqual(
+    [next.request, (await next.batch()).firstSequence],
+    [{ ...stream.request, producerEpoch: 1n, skipUnavailable: false }, 2n],
+  );
   next.fail('PERMISSION_DENIED', 'ACCESS_DENIED');
   await second;
 });

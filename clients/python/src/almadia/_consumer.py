@@ -3,6 +3,7 @@
 
 import dataclasses
 import datetime
+import fnmatch
 import inspect
 import itertools
 import math
@@ -358,6 +359,10 @@ class ConsumerCore(Source):
             return not error.is_temporary
         own = sum(member.partitions for member in group.members if member.member_id == self._member.opening.member_id)
         is_assigned = any(member.partitions for member in group.members) or time.monotonic() > self._member.opened_time + ASSIGN_SECONDS
+        names, glob = self._member.opening.topics, self._member.opening.topic_glob
+        ownerless = {row.source.topic for row in group.partitions if not row.member_id}
+        if any(topic in names or fnmatch.fnmatchcase(topic, glob) for topic in ownerless):
+            return False
         return (is_assigned and group.state != groups.GROUP_STATE_BALANCING and own == len(self._assignment.owned)
                 and not any(member.state == groups.MEMBER_STATE_AWAY and member.partitions for member in group.members))
 

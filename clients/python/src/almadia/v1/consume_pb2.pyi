@@ -150,7 +150,8 @@ class ConsumeOpen(_message.Message):
     def __init__(self, group: _Optional[str] = ..., member_id: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., topic_glob: _Optional[str] = ..., initial_position: _Optional[_Union[_record_pb2.Position, _Mapping]] = ..., delivery: _Optional[_Union[DeliveryMode, str]] = ..., resume_window_ms: _Optional[int] = ..., revoke_timeout_ms: _Optional[int] = ..., on_data_loss: _Optional[_Union[_record_pb2.OnDataLoss, str]] = ..., zone: _Optional[str] = ..., accept_codecs: _Optional[_Iterable[_Union[_record_pb2.Codec, str]]] = ..., stall_limit_ms: _Optional[int] = ..., progress_interval_ms: _Optional[int] = ..., member_name: _Optional[str] = ..., filter: _Optional[_Union[_record_pb2.Filter, _Mapping]] = ..., session_timeout_ms: _Optional[int] = ..., partition_credit_bytes: _Optional[int] = ...) -> None: ...
 
 class ConsumeOpened(_message.Message):
-    __slots__ = ["member_epoch", "member_id", "missing_topics", "partition_credit_bytes", "resume_window_ms", "session_timeout_ms", "transaction"]
+    __slots__ = ["is_new_member", "member_epoch", "member_id", "missing_topics", "partition_credit_bytes", "resume_window_ms", "session_timeout_ms", "transaction"]
+    IS_NEW_MEMBER_FIELD_NUMBER: _ClassVar[int]
     MEMBER_EPOCH_FIELD_NUMBER: _ClassVar[int]
     MEMBER_ID_FIELD_NUMBER: _ClassVar[int]
     MISSING_TOPICS_FIELD_NUMBER: _ClassVar[int]
@@ -158,6 +159,7 @@ class ConsumeOpened(_message.Message):
     RESUME_WINDOW_MS_FIELD_NUMBER: _ClassVar[int]
     SESSION_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    is_new_member: bool
     member_epoch: int
     member_id: str
     missing_topics: _containers.RepeatedScalarFieldContainer[str]
@@ -165,7 +167,7 @@ class ConsumeOpened(_message.Message):
     resume_window_ms: int
     session_timeout_ms: int
     transaction: bytes
-    def __init__(self, member_id: _Optional[str] = ..., member_epoch: _Optional[int] = ..., resume_window_ms: _Optional[int] = ..., transaction: _Optional[bytes] = ..., missing_topics: _Optional[_Iterable[str]] = ..., session_timeout_ms: _Optional[int] = ..., partition_credit_bytes: _Optional[int] = ...) -> None: ...
+    def __init__(self, member_id: _Optional[str] = ..., member_epoch: _Optional[int] = ..., resume_window_ms: _Optional[int] = ..., transaction: _Optional[bytes] = ..., missing_topics: _Optional[_Iterable[str]] = ..., session_timeout_ms: _Optional[int] = ..., partition_credit_bytes: _Optional[int] = ..., is_new_member: bool = ...) -> None: ...
 
 class ConsumePartitionError(_message.Message):
     __slots__ = ["failure", "partition_session_id"]

@@ -619,6 +619,24 @@ class ConsumeTest {
   }
 
   @Test
+  void aMemberWithASessionTimeoutKeepsItsPartitionsWhenItClosesItsSide() {
+    createTopic("half-open", 1);
+    var terms = GroupStream.terms("half-open", "half-open").setMemberId("m");
+    terms.setSessionTimeoutMs(600_000).setResumeWindowMs(600_000);
+    GroupStream first = GroupStream.open(broker(1), terms);
+    assertThat(first.awaitOpened().getIsNewMember()).isTrue();
+    first.awaitOwned(1);
+    first.halfClose();
+    first.awaitFailure();
+
+    GroupStream second = GroupStream.open(broker(2), terms);
+
+    assertThat(second.awaitOpened().getIsNewMember()).isFalse();
+    assertThat(second.awaitOwned(1).get(0).getResumed()).isTrue();
+    second.leave();
+  }
+
+  @Test
   void aPartitionBeginsWithItsOwnCreditIfTheClientAsksForThat() {
     createTopic("own-credit", 1);
     produce("own-credit", 0, 0, 5);

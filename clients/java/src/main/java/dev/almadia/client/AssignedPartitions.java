@@ -82,6 +82,9 @@ final class AssignedPartitions {
   /** The partitions whose onRevoke has not begun. */
   private final Map<TopicPartition, OwnedPartition> revocations = new LinkedHashMap<>();
 
+  /** Assignments that have ended while a handler works on them. */
+  private final Map<TopicPartition, OwnedPartition> endedInWork = new HashMap<>();
+
   /** The partitions whose onRevoke is running. */
   private final Set<TopicPartition> inOnRevoke = new HashSet<>();
 
@@ -142,9 +145,12 @@ final class AssignedPartitions {
     return null;
   }
 
-  /** A new assignment gives no records until the onRevoke of the previous one has returned. */
+  /** A new assignment gives no records until the handler and onRevoke of the last one return. */
   private void line(OwnedPartition partition) {
-    if (!partition.isQueued && partition.isReady() && !hasOnRevoke(partition.source)) {
+    if (!partition.isQueued
+        && partition.isReady()
+        && !hasOnRevoke(partition.source)
+        && !endedInWork.containsKey(partition.source)) {
       partition.isQueued = true;
       ready.add(partition);
     }
@@ -158,6 +164,9 @@ final class AssignedPartitions {
     hasPartitionCredit = answer.getPartitionCreditBytes() > 0;
     owedBytes = 0;
     credit(0, options.bufferBytes(), RECORDS_MAX);
+    if (answer.getIsNewMember()) {
+      loseStale();
+    }
   }
 
   /** The stream broke. */
@@ -337,7 +346,8 @@ final class AssignedPartitions {
     partition.workedOffset = nextOffset;
     returnCredit(partition, partition.finish(nextOffset, stream));
     settle(partition);
-    line(partition);
+    boolean hasEnded = endedInWork.remove(partition.source, partition);
+    line(hasEnded ? owned.getOrDefault(partition.source, partition) : partition);
   }
 
   /** Takes a partition whose onRevoke is due; null if none. {@link #onRevokeEnded} follows. */
@@ -670,6 +680,9 @@ final class AssignedPartitions {
   }
 
   private void remove(OwnedPartition partition) {
+    if (partition.isBusy() && !isPolled && !options.isExactlyOnce()) {
+      endedInWork.put(partition.source, partition);
+    }
     // The stream's credit for its buffered records comes back; its own ends with it.
     long freeBytes = partition.end(stream);
     if (freeBytes > 0) {

@@ -317,6 +317,32 @@ class GroupConsumerTest {
   }
 
   @Test
+  void aPartitionThatComesBackWaitsForItsRunningHandler() throws Exception {
+    start(2, 0);
+    CompletableFuture<Void> mayReturn = new CompletableFuture<>();
+    RecordHandler handler =
+        record -> {
+          note(record);
+          if (record.partition() == 0) {
+            mayReturn.join();
+          }
+        };
+    try (GroupConsumer consumer = client.consumer(options().withThreads(3), handler)) {
+      await().until(() -> consumer.assignment().size() == 2);
+      group.append(0, 1);
+      await().until(() -> handledOf(0).size() == 1);
+      group.take(0);
+      group.give(0);
+      group.append(1, 5);
+      await().until(() -> group.committed(1) == 5);
+      List<Long> duringHandler = List.copyOf(handledOf(0));
+      mayReturn.complete(null);
+      await().until(() -> group.committed(0) == 1);
+      assertThat(duringHandler).containsExactly(0L);
+    }
+  }
+
+  @Test
   void aCommitAfterASeekToTheEndCoversTheProcessedRecords() throws Exception {
     start(1, 20);
     try (GroupConsumer consumer = client.consumer(options().withManualCommits())) {

@@ -79,7 +79,7 @@ final class ConsumerGroup {
     classic = ClassicProtocol.of(kept.getKafka());
     resets.addAll(kept.getResetsList());
     held.restore(kept.getHeldList());
-    starts.restore(kept.getSubscriptionStartsList());
+    starts.restore(kept.getSubscriptionStartsList(), kept.getRemembersSince());
     config = kept.getConfig();
     owner = kept.getOwner();
     kept.getPartitionsList()
@@ -283,6 +283,7 @@ final class ConsumerGroup {
     GroupRecord.Builder group =
         nativeProtocol.addTo(head()).addAllResets(resets).addAllHeld(held.all()).setOwner(owner);
     group.addAllSubscriptionStarts(starts.records());
+    group.setRemembersSince(starts.since());
     for (PartitionRecord offset : offsets.all()) {
       PartitionRecord owner = nativeProtocol.owner(PartitionKey.of(offset.getSource()));
       group.addPartitions(owner == null ? offset : NativeProtocol.withOwner(offset, owner));

@@ -304,8 +304,8 @@ final class ConsumerGroupTable {
               "groups of a coordinator",
               FrozenLimits.GROUPS_OF_COORDINATOR_MAX));
     }
-    if (group.memberCount() >= FrozenLimits.MEMBERS_OF_GROUP_MAX
-        && group.nativeProtocol().member(join.getMemberId()) == null) {
+    boolean isNewMember = group.nativeProtocol().member(join.getMemberId()) == null;
+    if (group.memberCount() >= FrozenLimits.MEMBERS_OF_GROUP_MAX && isNewMember) {
       return refused(GroupErrors.limit(group.name(), "members", FrozenLimits.MEMBERS_OF_GROUP_MAX));
     }
     group.nativeProtocol().join(join, index, command.getTimeMs());
@@ -313,12 +313,13 @@ final class ConsumerGroupTable {
       group.store(group.classic().generation().toBuilder().clearIsConsumer().build(), index);
     }
     List<String> topics = command.getRemembersTopics() ? join.getTopicsList() : List.of();
-    Map<String, Long> starts =
-        group.starts().join(topics, join.getMetadataRevision(), group.metadataRevision());
+    Map<String, Long> starts = group.starts().join(topics, join.getMetadataRevision());
     groups.put(group.name(), group);
     return GroupResult.newBuilder()
         .setMemberEpoch(index)
         .putAllTopicRevisions(starts)
+        .setRemembersSince(group.starts().since())
+        .setIsNewMember(isNewMember)
         .setGroupRevision(group.metadataRevision())
         .setLastSessionId(lastSessionId)
         .build();

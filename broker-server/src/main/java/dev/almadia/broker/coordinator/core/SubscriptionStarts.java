@@ -19,15 +19,17 @@ final class SubscriptionStarts {
 
   private long heapBytes;
 
-  /**
-   * Records a join, and returns the start of each of its topics. The first topics count from the
-   * group's creation, because a group of an earlier version may have named them since then.
-   */
-  Map<String, Long> join(List<String> topics, long joinRevision, long groupRevision) {
-    long start = revisions.isEmpty() ? groupRevision : joinRevision;
+  /** The revision of its first entry; 0 until then. */
+  private long since;
+
+  /** Records a join, and returns the start of each of its topics. */
+  Map<String, Long> join(List<String> topics, long joinRevision) {
+    if (revisions.isEmpty() && !topics.isEmpty()) {
+      since = joinRevision;
+    }
     Map<String, Long> starts = new HashMap<>();
     for (String topic : topics) {
-      long revision = revisions.getOrDefault(topic, start);
+      long revision = revisions.getOrDefault(topic, joinRevision);
       put(topic, revision);
       starts.put(topic, revision);
     }
@@ -45,6 +47,11 @@ final class SubscriptionStarts {
 
   private void remove(String topic) {
     heapBytes -= revisions.remove(topic) == null ? 0 : bytesOf(topic);
+  }
+
+  /** Subscriptions before this metadata revision are unknown. */
+  long since() {
+    return since;
   }
 
   long heapBytes() {
@@ -74,7 +81,8 @@ final class SubscriptionStarts {
         .toList();
   }
 
-  void restore(List<SubscriptionStart> records) {
+  void restore(List<SubscriptionStart> records, long keptSince) {
+    since = keptSince;
     records.forEach(one -> put(one.getTopic(), one.getMetadataRevision()));
   }
 }

@@ -139,7 +139,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
           if (state == State.NEW) {
             complete();
           } else if (member != null) {
-            member.leave();
+            member.halfClosed();
           }
         });
   }
@@ -303,13 +303,14 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
                     .addAllMissingTopics(
                         mayLackTopics ? List.of() : missingTopics(context.options()))
                     .setTransaction(transaction)
+                    .setIsNewMember(result.getIsNewMember())
                     .setSessionTimeoutMs(context.options().getSessionTimeoutMs())
                     .setPartitionCreditBytes(context.options().getPartitionCreditBytes())
                     .setResumeWindowMs(context.options().getResumeWindowMs()))
             .build());
     joined.begin();
     if (halfClosed) {
-      joined.leave();
+      joined.halfClosed();
     }
     requestNext();
   }

@@ -184,6 +184,18 @@ final class Member implements Membership.Listener, RecordSender.Session {
     }
   }
 
+  /**
+   * The client has closed its side. Node's gRPC does that whenever it cancels a stream, so a member
+   * with a session timeout leaves only by saying so. It can send no heartbeat any more.
+   */
+  void halfClosed() {
+    if (context.options().getSessionTimeoutMs() == 0) {
+      leave();
+    } else if (!leaving) {
+      stream.fail(fenced("expired"));
+    }
+  }
+
   /** Leaves the group once all commands are answered. The partitions are reassigned at once. */
   void leave() {
     if (!leaving) {

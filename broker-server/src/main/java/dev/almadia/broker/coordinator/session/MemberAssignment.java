@@ -149,10 +149,14 @@ final class MemberAssignment {
       findStartAgain(partition);
       return;
     }
+    long createdRevision = topic.createdRevision(source.getPartition());
+    // A partition from before the group's first remembered join may have been subscribed all along.
     long subscribedRevision =
-        joined.getTopicRevisionsOrDefault(source.getTopic(), joined.getGroupRevision());
+        createdRevision <= joined.getRemembersSince()
+            ? joined.getGroupRevision()
+            : joined.getTopicRevisionsOrDefault(source.getTopic(), joined.getGroupRevision());
     Position position =
-        topic.createdRevision(source.getPartition()) > subscribedRevision
+        createdRevision > subscribedRevision
             ? Position.newBuilder().setEarliest(Earliest.getDefaultInstance()).build()
             : context.options().getInitialPosition();
     finder.find(

@@ -9,19 +9,18 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class SubscriptionStartsTest {
-  private static final long GROUP_REVISION = 3;
-
   private final SubscriptionStarts starts = new SubscriptionStarts();
 
   private Map<String, Long> join(long revision, String... topics) {
-    return starts.join(List.of(topics), revision, GROUP_REVISION);
+    return starts.join(List.of(topics), revision);
   }
 
   @Test
-  void theFirstTopicsCountFromTheGroupAndLaterOnesFromTheirFirstJoin() {
-    assertThat(join(10, "a")).isEqualTo(Map.of("a", GROUP_REVISION));
+  void aTopicCountsFromTheFirstJoinThatNamedIt() {
+    assertThat(join(10, "a")).isEqualTo(Map.of("a", 10L));
     assertThat(join(20, "b")).isEqualTo(Map.of("b", 20L));
-    assertThat(join(30, "a", "b")).isEqualTo(Map.of("a", GROUP_REVISION, "b", 20L));
+    assertThat(join(30, "a", "b")).isEqualTo(Map.of("a", 10L, "b", 20L));
+    assertThat(starts.since()).isEqualTo(10);
   }
 
   @Test
@@ -32,7 +31,7 @@ class SubscriptionStartsTest {
     }
 
     assertThat(starts.records()).hasSize(FrozenLimits.SUBSCRIPTION_STARTS_MAX);
-    assertThat(join(30, "kept", "old")).isEqualTo(Map.of("kept", GROUP_REVISION, "old", 30L));
+    assertThat(join(30, "kept", "old")).isEqualTo(Map.of("kept", 10L, "old", 30L));
   }
 
   @Test
@@ -43,9 +42,10 @@ class SubscriptionStartsTest {
     join(30, "b");
     SubscriptionStarts restored = new SubscriptionStarts();
 
-    restored.restore(starts.records());
+    restored.restore(starts.records(), starts.since());
 
     assertThat(restored.records()).isEqualTo(starts.records());
+    assertThat(restored.since()).isEqualTo(10);
     assertThat(restored.heapBytes()).isEqualTo(starts.heapBytes()).isEqualTo(expectedBytes);
   }
 }
