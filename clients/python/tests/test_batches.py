@@ -43,6 +43,12 @@ def test_slices_of_one_iterator_repeat_nothing(client):
         assert [int(record.value) for _ in range(5) for record in itertools.islice(records, 5)] == list(range(25))
 
 
+def test_the_first_loop_goes_on_after_next_and_a_later_one_repeats_the_record_in_hand(client):
+    fill(client, 5)
+    with client.consumer("g", "t") as consumer:
+        assert [next(consumer).value, next(iter(consumer)).value, next(iter(consumer)).value] == [b"0", b"1", b"1"]
+
+
 def test_without_auto_commit_only_commit_counts(client):
     fill(client, 25)
     with client.consumer("g", "t", auto_commit=False) as consumer:

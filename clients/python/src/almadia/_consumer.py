@@ -87,7 +87,7 @@ class ConsumerCore(Source):
         self._wake_time = math.inf
         self._handlers = 0
         """How many handler calls run."""
-        self._is_stopped = self._is_halted = self._has_batches = self._is_attending = self._is_closing = False
+        self._is_stopped = self._is_halted = self._has_looped = self._has_batches = self._is_attending = self._is_closing = False
         connection.children.add(self)
 
     @property
@@ -225,10 +225,10 @@ class ConsumerCore(Source):
             raise ValueError(f"concurrency must be an integer of at least 1, not {concurrency!r}")
         if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
             raise TypeError("the handler is a generator, which nothing would run")
-        self._begin_loop()
+        self._take_back()
         with self._lock:
             self._return(list(self._gathered), self._gathered)
-        self._is_halted = False
+        self._is_halted, self._has_looped = False, True
 
     def _serve(self, handler: Handler) -> Steps[None]:
         """One of the threads or tasks of `run`. When one of them ends, the others end after their records."""
@@ -274,7 +274,13 @@ class ConsumerCore(Source):
             self._record, self._batch, self._undo_results = None, {}, None
 
     def _begin_loop(self) -> None:
-        """The last loop has ended at the record or batch in hand, perhaps by an exception. So that comes again, without its results."""
+        """An earlier loop has ended at what is in hand, perhaps by an exception. The first loop goes on after calls of `next`."""
+        if self._has_looped:
+            self._take_back()
+        self._has_looped = True
+
+    def _take_back(self) -> None:
+        """The record or batch in hand comes again, without its results."""
         if self._is_inherited:
             return
         with self._lock:
@@ -505,7 +511,7 @@ class ConsumerCore(Source):
         self.stop()
         try:
             # The program may have failed at the record in hand, so a commit in on_revoke must not count it.
-            self._begin_loop()
+            self._take_back()
             # After an error that the program has seen, or a transaction that is void, nothing can be committed.
             is_void = self._exactly_once and self._generation != self._member.generation
             if (self._member.is_running or self._member.failure) and not is_void:
