@@ -125,7 +125,7 @@ class Outages(Contract):
         self.join(session_timeout=4, resume_window=1)
         self.wait_committed()
         yield
-        # The transport's pings would take 70 s, and the Go example asks for 40.
+        # The transport's pings would take 70 s.
         wait_for(lambda: self.state() and not self.column("memberId"), "the partition is free", seconds=60)
         yield
         self.put(["ok"])
