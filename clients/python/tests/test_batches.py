@@ -36,13 +36,6 @@ def test_a_batch_is_committed_only_when_the_next_is_asked_for(client):
         assert (numbers(last), last[0].record_id) == (list(range(20, 25)), b"id-20")
 
 
-def test_slices_of_one_iterator_repeat_nothing(client):
-    fill(client, 25)
-    with client.consumer("g", "t") as consumer:
-        records = iter(consumer)
-        assert [int(record.value) for _ in range(5) for record in itertools.islice(records, 5)] == list(range(25))
-
-
 def test_the_first_loop_goes_on_after_next_and_a_later_one_repeats_the_record_in_hand(client):
     fill(client, 5)
     with client.consumer("g", "t") as consumer:

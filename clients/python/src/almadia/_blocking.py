@@ -21,7 +21,7 @@ from ._reader import ReaderCore
 from ._records import Data, Headers, Record, serialize
 from ._rules import Delay, due_ms_of
 from ._source import Source
-from ._steps import T, blocking, run
+from ._steps import blocking, run
 from ._transaction import TransactionCore
 from ._worker import WorkerCore
 from .v1.queue_service_pb2 import SETTLE_ACTION_RETURN
@@ -58,16 +58,6 @@ class Producer(ProducerHandle):
         self.close()
 
 
-class _Loop(Iterator[T]):
-    """One loop over a consumer. Passing it to `islice` or `zip` does not begin another one."""
-
-    def __init__(self, advance: Callable[[], T]) -> None:
-        self._advance = advance
-
-    def __next__(self) -> T:
-        return self._advance()
-
-
 class _Records(Source):
     def __enter__(self: S) -> S:
         run(self._start())
@@ -76,9 +66,9 @@ class _Records(Source):
     def __exit__(self, *_: object) -> None:
         run(self._close())
 
-    def __iter__(self) -> Iterator[Record]:
+    def __iter__(self: S) -> S:
         self._begin_loop()
-        return _Loop(self.__next__)
+        return self
 
     def __next__(self) -> Record:
         record = self._take()
@@ -135,9 +125,9 @@ class _Batches:
     def __init__(self, consumer: Consumer, max_records: int, max_wait: float) -> None:
         self._consumer, self._limits = consumer, (max_records, max_wait)
 
-    def __iter__(self) -> Iterator[list[Record]]:
+    def __iter__(self) -> "_Batches":
         self._consumer._begin_loop()
-        return _Loop(self.__next__)
+        return self
 
     def __next__(self) -> list[Record]:
         if (batch := run(self._consumer._next_batch(*self._limits))) is None:

@@ -4,7 +4,7 @@
 import asyncio
 import datetime
 import inspect
-from typing import AsyncIterator, Awaitable, Callable, NoReturn, TypeVar
+from typing import AsyncIterator, Callable, NoReturn, TypeVar
 
 from google.protobuf.message import Message
 
@@ -20,7 +20,7 @@ from ._reader import ReaderCore
 from ._records import Data, Headers, Record, serialize
 from ._rules import Delay, due_ms_of
 from ._source import Source
-from ._steps import T, awaitable, run_async
+from ._steps import awaitable, run_async
 from ._transaction import TransactionCore
 from ._worker import WorkerCore
 
@@ -58,16 +58,6 @@ class Producer(ProducerHandle):
         await self.close()
 
 
-class _Loop(AsyncIterator[T]):
-    """One loop over a consumer. Passing it to another `async for` does not begin another one."""
-
-    def __init__(self, advance: Callable[[], Awaitable[T]]) -> None:
-        self._advance = advance
-
-    def __anext__(self) -> Awaitable[T]:
-        return self._advance()
-
-
 class _Records(Source):
     async def __aenter__(self: S) -> S:
         await run_async(self._start())
@@ -76,9 +66,9 @@ class _Records(Source):
     async def __aexit__(self, *_: object) -> None:
         await run_async(self._close())
 
-    def __aiter__(self) -> AsyncIterator[Record]:
+    def __aiter__(self: S) -> S:
         self._begin_loop()
-        return _Loop(self.__anext__)
+        return self
 
     async def __anext__(self) -> Record:
         record = self._take()
@@ -127,9 +117,9 @@ class _Batches:
     def __init__(self, consumer: Consumer, max_records: int, max_wait: float) -> None:
         self._consumer, self._limits = consumer, (max_records, max_wait)
 
-    def __aiter__(self) -> AsyncIterator[list[Record]]:
+    def __aiter__(self) -> "_Batches":
         self._consumer._begin_loop()
-        return _Loop(self.__anext__)
+        return self
 
     async def __anext__(self) -> list[Record]:
         await asyncio.sleep(0)  # A backlog must not starve other tasks.
