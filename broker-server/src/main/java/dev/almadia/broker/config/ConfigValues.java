@@ -384,7 +384,7 @@ final class ConfigValues {
             ? BrokerConfig.Limits.DISK_RESERVE_AUTO
             : bytes(Setting.DISK_RESERVE_BYTES, 0, 1024 * GIB),
         rate(Setting.CATCH_UP_RATE),
-        (int) number(Setting.MAX_PRODUCERS_PER_PARTITION, 1, 20_000),
+        (int) number(Setting.MAX_PRODUCERS_PER_PARTITION, 1, 200_000),
         (int) number(Setting.MAX_RECORD_IDS_PER_PARTITION, 1, 300_000),
         (int) number(Setting.TRANSACTION_TIMEOUT_MAX_MS, 1_000, 86_400_000),
         (int) number(Setting.MAX_CLIENT_CONNECTIONS, 0, 10_000_000),

@@ -125,13 +125,17 @@ public enum Setting {
       "schema-memory-bytes",
       "128MiB",
       "limit of all registered schemas, which each broker holds in its heap"),
-  GROUP_MEMORY_BYTES("group-memory-bytes", "auto", "heap for consumer groups and their offsets"),
-  PRODUCER_MEMORY_BYTES("producer-memory-bytes", "auto", "heap for producers and record ids"),
+  STATE_MEMORY_BYTES(
+      "state-memory-bytes",
+      "auto",
+      "heap that groups, producers, transactions, jobs and definitions of topics share"),
+  GROUP_MEMORY_BYTES("group-memory-bytes", "auto", "cap for consumer groups and their offsets"),
+  PRODUCER_MEMORY_BYTES("producer-memory-bytes", "auto", "cap for producers and record ids"),
   TRANSACTION_MEMORY_BYTES(
-      "transaction-memory-bytes", "auto", "heap for transactions and transactional ids"),
-  JOB_MEMORY_BYTES("job-memory-bytes", "auto", "heap for unfinished and delayed jobs"),
+      "transaction-memory-bytes", "auto", "cap for transactions and transactional ids"),
+  JOB_MEMORY_BYTES("job-memory-bytes", "auto", "cap for unfinished and delayed jobs"),
   METADATA_MEMORY_BYTES(
-      "metadata-memory-bytes", "auto", "heap for definitions of topics and queues"),
+      "metadata-memory-bytes", "auto", "cap for definitions of topics and queues"),
   CALL_MEMORY_BYTES("call-memory-bytes", "auto", "heap for open calls, streams and sessions"),
   REQUEST_MEMORY_BYTES("request-memory-bytes", "auto", "heap for requests in progress"),
   RESPONSE_MEMORY_BYTES(
@@ -153,7 +157,7 @@ public enum Setting {
       "10MiB",
       "largest batch that a topic may allow; at most 3MiB below feature level 2"),
   MAX_PRODUCERS_PER_PARTITION(
-      "max-producers-per-partition", "10000", "producers that each partition remembers"),
+      "max-producers-per-partition", "100000", "named producers that each partition remembers"),
   MAX_RECORD_IDS_PER_PARTITION(
       "max-record-ids-per-partition",
       "200000",
@@ -277,7 +281,7 @@ public enum Setting {
   boolean isAddedLater() {
     return switch (this) {
       case GRPC_REFLECTION, HTTP_API, HTTP_ORIGINS, HTTP_HOSTS, TRANSACTION_TIMEOUT_MAX_MS -> true;
-      case SCHEMA_REGISTRY -> true;
+      case SCHEMA_REGISTRY, STATE_MEMORY_BYTES -> true;
       case GROUP_MEMORY_BYTES, PRODUCER_MEMORY_BYTES, TRANSACTION_MEMORY_BYTES -> true;
       case JOB_MEMORY_BYTES, METADATA_MEMORY_BYTES, CALL_MEMORY_BYTES -> true;
       case REQUEST_MEMORY_BYTES, RESPONSE_MEMORY_BYTES, PEER_MEMORY_BYTES, CACHE_MEMORY_BYTES ->

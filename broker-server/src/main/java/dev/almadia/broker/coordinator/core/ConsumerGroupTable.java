@@ -256,6 +256,7 @@ final class ConsumerGroupTable {
           CLOSE,
           DELIVERED,
           TAKE_OVER,
+          DELETE_PRODUCERS,
           KAFKA_TRANSACTION,
           MARKERS ->
           refused(Errors.invalid("command", "", "must be one that this version knows"));

@@ -72,6 +72,7 @@ final class GroupGrowth {
           DROP,
           FORGET_TOPICS,
           COMMIT_TRANSACTION,
+          DELETE_PRODUCERS,
           CLOSE,
           DELIVERED,
           TAKE_OVER,

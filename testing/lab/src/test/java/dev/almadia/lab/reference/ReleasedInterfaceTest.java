@@ -22,7 +22,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReleasedInterfaceTest {
   /** Limits whose default has risen. All that worked below the old one still works. */
   private static final Map<String, String> RAISED =
-      Map.of("setting max-batch-bytes = 3MiB", "setting max-batch-bytes = 10MiB");
+      Map.of(
+          "setting max-batch-bytes = 3MiB",
+          "setting max-batch-bytes = 10MiB",
+          "setting max-producers-per-partition = 10000",
+          "setting max-producers-per-partition = 100000");
 
   private static Collection<String> today;
 

@@ -118,7 +118,13 @@ public enum Feature {
   /** An at-most-once member can lower the committed offset to its first unprocessed record. */
   GIVE_BACKS("give-backs", 5),
   /** A group remembers since when it names each topic. */
-  SUBSCRIPTION_STARTS("subscription-starts", 5);
+  SUBSCRIPTION_STARTS("subscription-starts", 5),
+  /** Groups that have been idle for long can expire. */
+  GROUP_EXPIRY("group-expiry", 5),
+  /** The names of producers can be deleted, in partitions and in coordinators. */
+  PRODUCER_DELETION("producer-deletion", 5),
+  /** A coordinator's leader names the idle transactional ids that a new one replaces. */
+  REPLACED_IDS("replaced-ids", 5);
 
   private final String apiName;
   private final int level;

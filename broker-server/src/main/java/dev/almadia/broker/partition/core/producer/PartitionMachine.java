@@ -254,6 +254,7 @@ public final class PartitionMachine implements StateMachine {
       case MIRROR -> applyMirror(control.getMirror());
       case OWNERS -> owners = PartitionCheckpoint.known(control.getOwners());
       case EVICTION -> evict(PartitionCheckpoint.known(control.getEviction()));
+      case DELETION -> throw new NewerVersionException("a deletion of producers");
       case CLOSE -> staged.close(control.getClose());
       case RELEASE -> {
         staged.release(control.getRelease());
