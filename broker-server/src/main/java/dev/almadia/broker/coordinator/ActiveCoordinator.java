@@ -244,9 +244,9 @@ final class ActiveCoordinator {
         ReadGroupsResponse.newBuilder()
             .setFull(machine.groupCount() >= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);
     if (request.getGroupsCount() == 0) {
-      long topicId = request.getTopicId();
       return answer
-          .addAllGroups(KafkaDescriptions.summaries(machine, kafka(machine), topicId, image))
+          .addAllGroups(KafkaDescriptions.summaries(machine, kafka(machine), request, image))
+          .setTruncated(KafkaDescriptions.isTruncated(request, answer.getGroupsCount()))
           .build();
     }
     for (String name : request.getGroupsList()) {

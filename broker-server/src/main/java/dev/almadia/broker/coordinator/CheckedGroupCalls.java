@@ -17,15 +17,18 @@ import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.LagSummary;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -120,8 +123,34 @@ final class CheckedGroupCalls {
   /** The summaries of all groups and their last measured lags, by name. */
   record Listing(NavigableMap<String, GroupRecord> groups, Map<String, LagSummary> lags) {}
 
-  CompletableFuture<Listing> readAll(long topicId, @Nullable Deadline deadline) {
-    return calls.readAll(topicId, deadline).thenApply(this::byName);
+  CompletableFuture<Listing> readAll(ReadGroupsRequest request, @Nullable Deadline deadline) {
+    return calls.readAll(request, deadline).thenApply(this::byName);
+  }
+
+  /**
+   * Lists more than so many of the first groups that match, or all of them. Names are spread evenly
+   * over the coordinators, so a part of each one's is nearly always enough.
+   */
+  CompletableFuture<Listing> readFirst(
+      ReadGroupsRequest request, int count, @Nullable Deadline deadline) {
+    return calls
+        .readAll(request.toBuilder().setLimit(count / 8 + 16).build(), deadline)
+        .thenCompose(
+            all -> {
+              Listing listing = byName(all);
+              Optional<String> completeUntil =
+                  all.stream()
+                      .filter(ReadGroupsResponse::getTruncated)
+                      .map(one -> one.getGroups(one.getGroupsCount() - 1).getGroup())
+                      .min(Comparator.naturalOrder());
+              completeUntil.ifPresent(last -> listing.groups().tailMap(last, false).clear());
+              // Coordinators of earlier versions send all their groups.
+              listing.groups().headMap(request.getAfter(), true).clear();
+              listing.groups().keySet().removeIf(name -> !name.contains(request.getFilter()));
+              return completeUntil.isEmpty() || listing.groups().size() > count
+                  ? CompletableFuture.completedFuture(listing)
+                  : readAll(request, deadline);
+            });
   }
 
   private Listing byName(List<ReadGroupsResponse> all) {
@@ -152,7 +181,9 @@ final class CheckedGroupCalls {
   }
 
   private <T> CompletableFuture<T> notFound(String group, @Nullable Deadline deadline) {
-    return Async.watched(readAll(0, deadline))
+    // Years of idle groups would make each miss slow. A name that is meant is most likely in use.
+    var recent = ReadGroupsRequest.newBuilder().setRecentAtMs(Long.MAX_VALUE);
+    return Async.watched(readAll(recent.build(), deadline))
         .handle(
             (all, thrown) -> {
               String near =

@@ -156,17 +156,17 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
 
   @Override
   public CompletableFuture<List<ReadGroupsResponse>> readAll(
-      long topicId, @Nullable Deadline deadline) {
+      ReadGroupsRequest listing, @Nullable Deadline deadline) {
     return topicExists()
         .thenCompose(
             there ->
                 there
-                    ? sendReadAll(topicId, deadline)
+                    ? sendReadAll(listing, deadline)
                     : CompletableFuture.completedFuture(List.of()));
   }
 
   private CompletableFuture<List<ReadGroupsResponse>> sendReadAll(
-      long topicId, @Nullable Deadline deadline) {
+      ReadGroupsRequest listing, @Nullable Deadline deadline) {
     TopicImage known = broker.image().topic(TopicNames.GROUPS);
     if (known == null) {
       return Async.refused(noCoordinator(0));
@@ -175,9 +175,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
     List<CompletableFuture<ReadGroupsResponse>> calls = new ArrayList<>(count);
     for (int number = 0; number < count; number++) {
       calls.add(
-          read(
-                  ReadGroupsRequest.newBuilder().setCoordinator(number).setTopicId(topicId).build(),
-                  deadline)
+          read(listing.toBuilder().setCoordinator(number).build(), deadline)
               .exceptionallyCompose(this::skipIfLedElsewhere));
     }
     return Async.all(calls);

@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
+import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.internal.v1.WatchMemberRequest;
 import dev.almadia.internal.v1.WatchMemberResponse;
@@ -41,7 +42,14 @@ public interface GroupCalls {
    * Summaries of all groups, by name; linearizable for each coordinator. A topic id other than 0
    * selects the groups of that topic.
    */
-  CompletableFuture<List<ReadGroupsResponse>> readAll(long topicId, @Nullable Deadline deadline);
+  default CompletableFuture<List<ReadGroupsResponse>> readAll(
+      long topicId, @Nullable Deadline deadline) {
+    return readAll(ReadGroupsRequest.newBuilder().setTopicId(topicId).build(), deadline);
+  }
+
+  /** Sends this request for a listing to each coordinator. */
+  CompletableFuture<List<ReadGroupsResponse>> readAll(
+      ReadGroupsRequest listing, @Nullable Deadline deadline);
 
   /** Broker that coordinates a group, as far as known here; 0 if there is none at the moment. */
   int coordinatorOf(String group);

@@ -21,6 +21,7 @@ import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.PauseDeliveries;
+import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.internal.v1.RemoveGroupMember;
 import dev.almadia.v1.CommitOffsetsRequest;
@@ -115,15 +116,24 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
         request.getTopic().isEmpty()
             ? CompletableFuture.completedFuture(0L)
             : new TopicLookup(broker).find(request.getTopic(), call).thenApply(TopicImage::topicId);
+    int pageSize = size == 0 ? PageRules.SIZE_DEFAULT : size;
     Answers.sendWhenDone(
         out,
-        topicId
-            .thenCompose(id -> groups.readAll(id, call.deadline()))
-            .thenApply(
-                all ->
-                    request.getOrderBy().isEmpty()
-                        ? page(request, all, size == 0 ? PageRules.SIZE_DEFAULT : size)
-                        : ranked(request, all)));
+        topicId.thenCompose(
+            id -> {
+              var listing =
+                  ReadGroupsRequest.newBuilder().setTopicId(id).setFilter(request.getFilter());
+              return request.getOrderBy().isEmpty()
+                  ? groups
+                      .readFirst(
+                          listing.setAfter(request.getPageToken()).build(),
+                          pageSize,
+                          call.deadline())
+                      .thenApply(first -> page(request, first, pageSize))
+                  : groups
+                      .readAll(listing.build(), call.deadline())
+                      .thenApply(all -> ranked(request, all));
+            }));
   }
 
   private static BrokerException refused(String field, String value, String rule) {

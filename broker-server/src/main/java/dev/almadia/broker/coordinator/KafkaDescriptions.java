@@ -17,12 +17,14 @@ import dev.almadia.internal.v1.KafkaMemberRecord;
 import dev.almadia.internal.v1.KafkaPartitions;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.internal.v1.ReadGroupsRequest;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -56,17 +58,24 @@ final class KafkaDescriptions {
         || stored.getMemberCount() > stored.getKafka().getMembersCount();
   }
 
-  /** The current summaries of all groups, or of those of a topic, by name. Shard thread only. */
+  /** The current summaries of the groups that a listing asks for, by name. Shard thread only. */
   static List<GroupRecord> summaries(
-      CoordinatorMachine machine, KafkaCoordinator kafka, long topicId, MetadataImage image) {
+      CoordinatorMachine machine,
+      KafkaCoordinator kafka,
+      ReadGroupsRequest request,
+      MetadataImage image) {
+    long topicId = request.getTopicId();
     Map<String, GroupRecord> found = new TreeMap<>();
-    for (GroupRecord stored : topicId == 0 ? machine.summaries() : machine.summariesOf(topicId)) {
+    for (GroupRecord stored : machine.summaries(request)) {
       found.put(stored.getGroup(), stored);
     }
     // Kafka's assignments are not in the stored partitions.
-    Set<String> names = new TreeSet<>(machine.withMembers());
+    NavigableSet<String> names = new TreeSet<>(machine.withMembers());
     kafka.names().forEach(names::add);
-    for (String name : names) {
+    String last = isTruncated(request, found.size()) ? Collections.max(found.keySet()) : null;
+    names.removeIf(
+        name -> !name.contains(request.getFilter()) || (last != null && name.compareTo(last) > 0));
+    for (String name : names.tailSet(request.getAfter(), false)) {
       GroupRecord group = current(name, machine.group(name), kafka);
       if (group == null || !group.hasKafka()) {
         continue;
@@ -90,6 +99,11 @@ final class KafkaDescriptions {
                         .build()
                     : group)
         .toList();
+  }
+
+  /** Whether later groups may be missing from a listing of this length. */
+  static boolean isTruncated(ReadGroupsRequest request, int groups) {
+    return request.getLimit() > 0 && groups >= request.getLimit();
   }
 
   /** The protocol type of a group's members; empty unless they are Kafka clients. */

@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Measures the lag of the groups coordinated here every 15 s, with or without members. Listings,
- * metrics and history use the last round, so they wait for no partition.
+ * metrics and history use the last round, so they wait for no partition. Where idle groups have
+ * piled up, a coordinator names only its recent ones, so a round does not grow with the years.
  *
  * <p>A round reads committed offsets first and log ends second, so lag is never negative. It works
  * on one batch of groups at a time, and leaves the read pool to the consumers. Any thread; nothing
@@ -39,6 +41,9 @@ final class LagWatch {
 
   /** A batch ends with the group that reaches this number. */
   private static final int BATCH_PARTITIONS = 500;
+
+  /** A group without a lag that has been idle for this long is not about to get one. */
+  private static final long DORMANT_MS = 86_400_000;
 
   private final BrokerContext broker;
   private final LocalCoordinators coordinators;
@@ -73,14 +78,28 @@ final class LagWatch {
   private ReadGroupsResponse withLags(ReadGroupsResponse listing) {
     ReadGroupsResponse.Builder complete = listing.toBuilder();
     for (int place = 0; place < listing.getGroupsCount(); place++) {
-      LagSummary lag = latest.get(listing.getGroups(place).getGroup());
+      GroupRecord group = listing.getGroups(place);
+      LagSummary lag = latest.get(group.getGroup());
       if (lag == null) {
         hasNewGroups = true;
-      } else {
+        lag = ofDormant(group);
+      }
+      if (lag != null) {
         ListedLags.put(complete, place, lag);
       }
     }
     return complete.build();
+  }
+
+  /** Tells for how long a group has been idle, and that its lag is unknown. */
+  private @Nullable LagSummary ofDormant(GroupRecord group) {
+    long idleMs = broker.wallMillis() - group.getActiveTimeMs();
+    return group.getMemberCount() > 0 || group.getActiveTimeMs() == 0 || idleMs < DORMANT_MS
+        ? null
+        : LagSummary.newBuilder()
+            .setUnknownPartitions(group.getPartitionCount())
+            .setIdleMs(idleMs)
+            .build();
   }
 
   private CompletableFuture<?> turn() {
@@ -135,7 +154,7 @@ final class LagWatch {
     private CompletableFuture<Void> measureCoordinator(int number) {
       ReadGroupsRequest all = ReadGroupsRequest.newBuilder().setCoordinator(number).build();
       return coordinators
-          .read(all)
+          .read(all.toBuilder().setRecentAtMs(broker.wallMillis()).build())
           .thenCompose(
               listing ->
                   inTurn(

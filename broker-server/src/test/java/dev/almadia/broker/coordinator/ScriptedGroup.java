@@ -14,6 +14,7 @@ import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.MemberPartition;
 import dev.almadia.internal.v1.OffsetResult;
 import dev.almadia.internal.v1.OffsetToCommit;
+import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.ReadGroupsResponse;
 import dev.almadia.internal.v1.WatchMemberRequest;
 import dev.almadia.internal.v1.WatchMemberResponse;
@@ -205,7 +206,7 @@ final class ScriptedGroup implements GroupCalls {
 
   @Override
   public CompletableFuture<List<ReadGroupsResponse>> readAll(
-      long topicId, @Nullable Deadline deadline) {
+      ReadGroupsRequest listing, @Nullable Deadline deadline) {
     throw new UnsupportedOperationException("sessions do not ask");
   }
 

@@ -16,17 +16,19 @@ import dev.almadia.internal.v1.PartitionRecord;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
  * The replicated state of one consumer group. It keeps the state of all protocols, because
  * generations and departed members must be remembered. Shard thread only.
  */
-final class ConsumerGroup {
+final class ConsumerGroup implements StoredGroup {
+  /** A group with a longer history stays unpacked, because each commit would pack it again. */
+  private static final int PACKED_HISTORY_BYTES_MAX = 32 << 10;
+
   private final String name;
   private String owner = Caller.NOBODY;
-  private final GroupOffsets offsets = new GroupOffsets();
+  private final GroupOffsets offsets;
   private final HeldOffsets held = new HeldOffsets();
   private final SubscriptionStarts starts = new SubscriptionStarts();
   private final NativeProtocol nativeProtocol;
@@ -60,21 +62,36 @@ final class ConsumerGroup {
       long createTimeMs,
       long metadataRevision,
       LongSupplier sessionIds) {
-    this.name = name;
-    this.revision = revision;
-    this.createTimeMs = createTimeMs;
-    this.metadataRevision = metadataRevision;
-    nativeProtocol = new NativeProtocol(offsets, sessionIds, index -> this.revision = index);
+    this(
+        GroupRecord.newBuilder()
+            .setGroup(name)
+            .setRevision(revision)
+            .setCreateTimeMs(createTimeMs)
+            .setMetadataRevision(metadataRevision)
+            .build(),
+        new GroupOffsets(),
+        sessionIds);
   }
 
   /** Restores a group from a checkpoint. */
   ConsumerGroup(GroupRecord kept, LongSupplier sessionIds) {
     this(
-        kept.getGroup(),
-        kept.getRevision(),
-        kept.getCreateTimeMs(),
-        kept.getMetadataRevision(),
+        kept,
+        GroupOffsets.of(
+            kept.getPartitionsList().stream()
+                .map(one -> NativeProtocol.withOwner(one, PartitionRecord.getDefaultInstance()))
+                .toList()),
         sessionIds);
+  }
+
+  /** Restores a group whose offsets are restored already. */
+  ConsumerGroup(GroupRecord kept, GroupOffsets offsets, LongSupplier sessionIds) {
+    this.offsets = offsets;
+    name = kept.getGroup();
+    revision = kept.getRevision();
+    createTimeMs = kept.getCreateTimeMs();
+    metadataRevision = kept.getMetadataRevision();
+    nativeProtocol = new NativeProtocol(offsets, sessionIds, index -> this.revision = index);
     pausedUntilMs = kept.getPausedUntilMs();
     classic = ClassicProtocol.of(kept.getKafka());
     resets.addAll(kept.getResetsList());
@@ -82,11 +99,6 @@ final class ConsumerGroup {
     starts.restore(kept.getSubscriptionStartsList(), kept.getRemembersSince());
     config = kept.getConfig();
     owner = kept.getOwner();
-    kept.getPartitionsList()
-        .forEach(
-            partition ->
-                offsets.put(
-                    NativeProtocol.withOwner(partition, PartitionRecord.getDefaultInstance())));
     nativeProtocol.restore(kept);
   }
 
@@ -99,8 +111,13 @@ final class ConsumerGroup {
     return revision;
   }
 
-  /** The principal that last made it grow. */
-  String owner() {
+  @Override
+  public long createTimeMs() {
+    return createTimeMs;
+  }
+
+  @Override
+  public String owner() {
     return owner;
   }
 
@@ -134,6 +151,10 @@ final class ConsumerGroup {
     return memberCount() == 0 && offsets.size() == 0 && held.isEmpty() && !isConfigured();
   }
 
+  boolean isPackable() {
+    return memberCount() == 0 && held.isEmpty() && memberHeapBytes() <= PACKED_HISTORY_BYTES_MAX;
+  }
+
   /** The protocol of the present members; the native one if there are none. */
   GroupProtocol protocol() {
     if (nativeProtocol.hasConsumers()) {
@@ -150,7 +171,8 @@ final class ConsumerGroup {
     return classic;
   }
 
-  GroupOffsets offsets() {
+  @Override
+  public GroupOffsets offsets() {
     return offsets;
   }
 
@@ -260,7 +282,7 @@ final class ConsumerGroup {
   }
 
   void forgetTopics(Collection<Long> topicIds, long index) {
-    for (PartitionRecord partition : List.copyOf(offsets.all())) {
+    for (PartitionRecord partition : offsets.all()) {
       if (topicIds.contains(partition.getSource().getTopicId())) {
         nativeProtocol.free(partition.getSource());
         offsets.remove(PartitionKey.of(partition.getSource()));
@@ -275,15 +297,30 @@ final class ConsumerGroup {
     if (nativeProtocol.hasConsumers() && new ConsumerProtocol(this).hasMembersBehind()) {
       summary.getKafkaBuilder().setState(KafkaGroupState.KAFKA_GROUP_STATE_SYNCING);
     }
-    return summary.setMemberCount(memberCount()).setPartitionCount(offsets.size()).build();
+    return summary
+        .setActiveTimeMs(activeTimeMs())
+        .setMemberCount(memberCount())
+        .setPartitionCount(offsets.size())
+        .build();
   }
 
-  /** The complete state, as stored in a checkpoint. */
-  GroupRecord record() {
+  /** All its state but the partitions. */
+  GroupRecord.Builder withoutOffsets() {
     GroupRecord.Builder group =
         nativeProtocol.addTo(head()).addAllResets(resets).addAllHeld(held.all()).setOwner(owner);
     group.addAllSubscriptionStarts(starts.records());
     group.setRemembersSince(starts.since());
+    return classic.generation().getSerializedSize() == 0
+        ? group
+        : group.setKafka(classic.generation());
+  }
+
+  /** The complete state, as stored in a checkpoint. */
+  GroupRecord record() {
+    GroupRecord.Builder group = withoutOffsets();
+    if (classic.generation().getGeneration() <= 0) {
+      group.clearKafka();
+    }
     for (PartitionRecord offset : offsets.all()) {
       PartitionRecord owner = nativeProtocol.owner(PartitionKey.of(offset.getSource()));
       group.addPartitions(owner == null ? offset : NativeProtocol.withOwner(offset, owner));

@@ -11,7 +11,6 @@ import dev.almadia.broker.partition.core.transaction.RecentMarkers;
 import dev.almadia.internal.v1.CommitGroupOffsets;
 import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.GroupCommand;
-import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.GroupsState;
 import dev.almadia.internal.v1.JoinGroup;
@@ -24,16 +23,12 @@ import dev.almadia.internal.v1.ReleasePartitions;
 import dev.almadia.internal.v1.RemoveGroupMember;
 import dev.almadia.internal.v1.ResetGroupOffsets;
 import dev.almadia.internal.v1.TopicTargets;
-import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,11 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConsumerGroupTable {
 
-  /** All groups by name; sorted, so that checkpoints are deterministic. */
-  private final NavigableMap<String, ConsumerGroup> groups = new TreeMap<>();
-
-  /** Highest partition session id issued in any group; never decreases. */
-  private long lastSessionId;
+  private final GroupStore groups;
 
   /** The sum of {@link ConsumerGroup#bytes}. It follows each command when that is applied. */
   private long bytes;
@@ -63,32 +54,32 @@ final class ConsumerGroupTable {
   private final Map<String, Set<String>> holders = new HashMap<>();
 
   ConsumerGroupTable() {
-    this(GroupsState.getDefaultInstance());
+    this(Capacity.UNLIMITED);
   }
 
-  ConsumerGroupTable(GroupsState state) {
-    this(state, Capacity.UNLIMITED);
+  ConsumerGroupTable(Capacity capacity) {
+    this(new GroupStore.Restored(new GroupStore(), GroupsState.getDefaultInstance()), capacity);
   }
 
   /** Restores a table from a checkpoint. */
-  ConsumerGroupTable(GroupsState state, Capacity capacity) {
+  ConsumerGroupTable(GroupStore.Restored state, Capacity capacity) {
+    groups = state.store();
     usage = new GroupUsage(groups, capacity);
-    lastSessionId = state.getLastSessionId();
-    markers = new RecentMarkers(state.getMarkers());
-    for (GroupRecord kept : state.getGroupsList()) {
-      groups.put(kept.getGroup(), new ConsumerGroup(kept, this::nextSessionId));
-      kept.getHeldList().forEach(held -> noteHolder(held.getTransactionId(), kept.getGroup()));
-      usage.update(kept.getGroup(), kept.getOwner());
+    markers = new RecentMarkers(state.rest().getMarkers());
+    groups.all().keySet().forEach(name -> bytes += bytesOf(name));
+    for (ConsumerGroup group : groups.unpacked()) {
+      group.held().all().forEach(held -> noteHolder(held.getTransactionId(), group.name()));
+      kafkaMemberBytes += group.classic().memberBytes();
     }
-    bytes = groups.values().stream().mapToLong(ConsumerGroup::bytes).sum();
-    kafkaMemberBytes =
-        groups.values().stream().mapToLong(group -> group.classic().memberBytes()).sum();
   }
 
-  /** The checkpoint: the same bytes wherever the same commands were applied. */
+  /** Its part of the checkpoint, without the groups. */
   GroupsState state() {
-    GroupsState.Builder state = GroupsState.newBuilder().setLastSessionId(lastSessionId);
-    groups.values().forEach(group -> state.addGroups(group.record()));
+    return stateOf(groups, markers);
+  }
+
+  private static GroupsState stateOf(GroupStore groups, RecentMarkers markers) {
+    GroupsState.Builder state = GroupsState.newBuilder().setLastSessionId(groups.lastSessionId());
     RecentMarkersState recent = markers.state();
     if (recent.getMarkersCount() > 0) {
       state.setMarkers(recent);
@@ -96,39 +87,19 @@ final class ConsumerGroupTable {
     return state.build();
   }
 
-  /** Whether the checkpoint is consistent. Received bytes may hold anything. */
-  static boolean isSound(GroupsState state) {
-    Set<Long> sessionIds = new HashSet<>();
-    for (GroupRecord group : state.getGroupsList()) {
-      Set<String> memberIds = new HashSet<>(List.of(""));
-      group.getMembersList().forEach(member -> memberIds.add(member.getJoin().getMemberId()));
-      for (PartitionRecord partition : group.getPartitionsList()) {
-        long sessionId = partition.getPartitionSessionId();
-        boolean isOwned = !partition.getMemberId().isEmpty();
-        if (!memberIds.contains(partition.getMemberId())
-            || !memberIds.contains(partition.getNextMemberId())
-            || sessionId < 0
-            || sessionId > state.getLastSessionId()
-            || isOwned != (sessionId != 0)
-            || (isOwned && !sessionIds.add(sessionId))) {
-          return false;
-        }
-      }
-    }
-    return new ConsumerGroupTable(state).state().equals(state);
+  /** Whether a table would repeat its part of this checkpoint exactly. */
+  static boolean isSound(GroupStore.Restored state) {
+    return stateOf(state.store(), new RecentMarkers(state.rest().getMarkers()))
+        .equals(state.rest().toBuilder().clearTransactions().build());
   }
 
-  private long nextSessionId() {
-    return ++lastSessionId;
-  }
-
+  /** Outside a command, it may return a copy. */
   @Nullable ConsumerGroup find(String name) {
-    return groups.get(name);
+    return groups.find(name);
   }
 
-  /** Returns the groups, sorted by name. */
-  Collection<ConsumerGroup> all() {
-    return Collections.unmodifiableCollection(groups.values());
+  GroupStore store() {
+    return groups;
   }
 
   int size() {
@@ -150,7 +121,7 @@ final class ConsumerGroupTable {
         command.getGroup(),
         command.getOwner(),
         () -> {
-          ConsumerGroup group = groups.get(command.getGroup());
+          ConsumerGroup group = groups.find(command.getGroup());
           boolean hadConsumers = group != null && group.nativeProtocol().hasConsumers();
           GroupResult result = dispatch(index, command);
           if (group != null && hadConsumers && group.revision() == index && !command.hasKafka()) {
@@ -164,19 +135,19 @@ final class ConsumerGroupTable {
   void end(long index, DecisionPart part) {
     markers.add(part.getMarker().getProducerId(), index);
     for (String name : Objects.requireNonNullElse(holders.remove(part.getId()), Set.<String>of())) {
-      ConsumerGroup group = groups.get(name);
-      if (group != null) {
-        counting(
-            name,
-            "",
-            () -> {
+      counting(
+          name,
+          "",
+          () -> {
+            ConsumerGroup group = groups.find(name);
+            if (group != null) {
               group
                   .held()
                   .end(part.getId(), part.getMarker().getCommit())
                   .forEach(offset -> group.replaceOffset(offset, index));
-              return Ok.OK;
-            });
-      }
+            }
+            return Ok.OK;
+          });
     }
   }
 
@@ -198,26 +169,29 @@ final class ConsumerGroupTable {
 
   /** Runs a change that may create, alter or delete this one group, and updates the sums. */
   private <T> T counting(String name, String owner, Supplier<T> change) {
+    GroupUsage.Counted counted = usage.of(name);
+    groups.open(name);
     long bytesBefore = bytesOf(name);
     long memberBytesBefore = kafkaMemberBytesOf(name);
     T result = change.get();
     bytes += bytesOf(name) - bytesBefore;
     kafkaMemberBytes += kafkaMemberBytesOf(name) - memberBytesBefore;
-    ConsumerGroup group = groups.get(name);
+    ConsumerGroup group = groups.find(name);
     if (group != null && !owner.isEmpty()) {
       group.passTo(owner);
     }
-    usage.update(name, owner);
+    groups.settle(name);
+    usage.update(name, owner, counted);
     return result;
   }
 
   private long bytesOf(String name) {
-    ConsumerGroup group = groups.get(name);
+    ConsumerGroup group = groups.find(name);
     return group == null ? 0 : group.bytes();
   }
 
   private long kafkaMemberBytesOf(String name) {
-    ConsumerGroup group = groups.get(name);
+    ConsumerGroup group = groups.find(name);
     return group == null ? 0 : group.classic().memberBytes();
   }
 
@@ -226,7 +200,7 @@ final class ConsumerGroupTable {
     if (name.isEmpty()) {
       return refused(Errors.invalid("group", "", "must be named"));
     }
-    ConsumerGroup group = groups.get(name);
+    ConsumerGroup group = groups.find(name);
     // A commit is checked later, because a fenced member must hear why it is fenced.
     if (group != null && !command.hasCommit() && !group.admits(command)) {
       return refused(GroupErrors.groupKind(name));
@@ -315,25 +289,25 @@ final class ConsumerGroupTable {
     }
     List<String> topics = command.getRemembersTopics() ? join.getTopicsList() : List.of();
     Map<String, Long> starts = group.starts().join(topics, join.getMetadataRevision());
-    groups.put(group.name(), group);
+    groups.put(group);
     return GroupResult.newBuilder()
         .setMemberEpoch(index)
         .putAllTopicRevisions(starts)
         .setRemembersSince(group.starts().since())
         .setIsNewMember(isNewMember)
         .setGroupRevision(group.metadataRevision())
-        .setLastSessionId(lastSessionId)
+        .setLastSessionId(groups.lastSessionId())
         .build();
   }
 
   /** Returns the group, or a new one that is not stored yet; null at the limit of groups. */
   @Nullable ConsumerGroup findOrCreate(long index, GroupCommand command, long metadataRevision) {
-    ConsumerGroup known = groups.get(command.getGroup());
+    ConsumerGroup known = groups.find(command.getGroup());
     if (known != null || groups.size() >= FrozenLimits.GROUPS_OF_COORDINATOR_MAX) {
       return known;
     }
     return new ConsumerGroup(
-        command.getGroup(), index, command.getTimeMs(), metadataRevision, this::nextSessionId);
+        command.getGroup(), index, command.getTimeMs(), metadataRevision, groups::nextSessionId);
   }
 
   private static GroupResult remove(
@@ -455,7 +429,7 @@ final class ConsumerGroupTable {
 
   /** The reason why this member epoch is fenced; null if it is current. */
   @Nullable String fencingCause(String name, String memberId, long memberEpoch) {
-    ConsumerGroup group = groups.get(name);
+    ConsumerGroup group = groups.find(name);
     return group == null ? "removed" : group.nativeProtocol().fencingCause(memberId, memberEpoch);
   }
 
@@ -489,7 +463,7 @@ final class ConsumerGroupTable {
   }
 
   void keep(ConsumerGroup group) {
-    groups.put(group.name(), group);
+    groups.put(group);
   }
 
   void delete(ConsumerGroup group) {
@@ -498,7 +472,7 @@ final class ConsumerGroupTable {
 
   void keepUnlessEmpty(ConsumerGroup group) {
     if (!group.isEmpty()) {
-      groups.put(group.name(), group);
+      groups.put(group);
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import com.google.common.collect.Streams;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.coordinator.core.Capacity.Growth;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
@@ -24,6 +25,7 @@ import dev.almadia.internal.v1.MemberPartition;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.OpenKafkaTransaction;
 import dev.almadia.internal.v1.PartitionRecord;
+import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.TransactionsState;
 import dev.almadia.internal.v1.WatchMemberResponse;
 import dev.almadia.raft.core.Entry;
@@ -31,11 +33,11 @@ import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.StateMachine;
-import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,7 +92,7 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   public CoordinatorMachine(CoordinatorListener listener, Capacity capacity) {
     this.capacity = capacity;
-    this.table = new ConsumerGroupTable(GroupsState.getDefaultInstance(), capacity);
+    this.table = new ConsumerGroupTable(capacity);
     this.listener = listener;
     this.transactions =
         new TransactionTable(TransactionsState.getDefaultInstance(), listener::decided, capacity);
@@ -170,14 +172,20 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   /** All groups by name, with numbers of members and partitions in place of their records. */
   public List<GroupRecord> summaries() {
-    return table.all().stream().map(ConsumerGroup::summary).toList();
+    return summaries(ReadGroupsRequest.getDefaultInstance());
   }
 
-  /** The summaries of the groups that have a committed offset or an owner in this topic. */
-  public List<GroupRecord> summariesOf(long topicId) {
-    return table.all().stream()
-        .filter(group -> group.offsets().hasTopic(topicId))
-        .map(ConsumerGroup::summary)
+  /** The summaries of the groups that a listing asks for, by name. */
+  public List<GroupRecord> summaries(ReadGroupsRequest request) {
+    GroupStore groups = table.store();
+    long topicId = request.getTopicId();
+    Set<String> recent = request.hasRecentAtMs() ? groups.recent(request.getRecentAtMs()) : null;
+    return Streams.stream(groups.all().tailMap(request.getAfter(), false).entrySet().iterator())
+        .filter(one -> recent == null || recent.contains(one.getKey()))
+        .filter(one -> one.getKey().contains(request.getFilter()))
+        .filter(one -> topicId == 0 || one.getValue().offsets().hasTopic(topicId))
+        .limit(request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE)
+        .map(one -> groups.unpack(one.getKey(), one.getValue()).summary())
         .toList();
   }
 
@@ -230,7 +238,7 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   @Override
   public List<String> withMembers() {
-    return table.all().stream()
+    return table.store().unpacked().stream()
         .filter(group -> group.protocol() instanceof ClassicProtocol)
         .map(ConsumerGroup::name)
         .toList();
@@ -254,7 +262,7 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   /** The Kafka transactions for which groups hold offsets, with only their ids and producers. */
   public List<OpenKafkaTransaction> holding() {
-    return table.all().stream()
+    return table.store().unpacked().stream()
         .flatMap(group -> group.held().all().stream())
         .map(
             held ->
@@ -308,8 +316,8 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
     return table.find(group);
   }
 
-  Collection<ConsumerGroup> groups() {
-    return table.all();
+  GroupStore groups() {
+    return table.store();
   }
 
   @Override
@@ -390,7 +398,7 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   @Override
   public byte[] checkpoint() {
-    return transactions.addTo(table.state()).toByteArray();
+    return table.store().checkpoint(transactions.addTo(table.state()));
   }
 
   @Override
@@ -400,23 +408,24 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   @Override
   public void restore(byte[] state) {
-    GroupsState kept = stateOf(state);
+    GroupStore.Restored kept = stateOf(state);
     if (kept == null) {
       throw new IllegalStateException("no state of groups in " + state.length + " bytes");
     }
     capacity.clear();
     table = new ConsumerGroupTable(kept, capacity);
-    transactions = new TransactionTable(kept.getTransactions(), listener::decided, capacity);
+    transactions = new TransactionTable(kept.rest().getTransactions(), listener::decided, capacity);
   }
 
-  private static @Nullable GroupsState stateOf(byte[] state) {
+  private static GroupStore.@Nullable Restored stateOf(byte[] state) {
+    GroupStore.Restored kept = GroupStore.restore(state);
+    if (kept != null
+        && ConsumerGroupTable.isSound(kept)
+        && !NewerFields.hasAny(kept.rest().getTransactions())) {
+      return kept;
+    }
     try {
-      GroupsState kept = GroupsState.parseFrom(state);
-      if (ConsumerGroupTable.isSound(kept.toBuilder().clearTransactions().build())
-          && !NewerFields.hasAny(kept.getTransactions())) {
-        return kept;
-      }
-      if (NewerFields.hasAny(kept)) {
+      if (NewerFields.hasAny(GroupsState.parseFrom(state))) {
         throw new NewerVersionException("consumer groups with fields that are not known");
       }
       return null;

@@ -4,6 +4,7 @@ package dev.almadia.broker.coordinator.core;
 import dev.almadia.broker.coordinator.core.Capacity.Growth;
 import dev.almadia.internal.v1.ConsumerGroupConfig;
 import dev.almadia.internal.v1.GroupCommand;
+import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.JoinGroup;
 import dev.almadia.internal.v1.KafkaGroupChange;
 import dev.almadia.internal.v1.KafkaGroupRequest;
@@ -13,20 +14,31 @@ import dev.almadia.internal.v1.KafkaPartitions;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.TopicTargets;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Estimates what one command adds to its group, from the applied state. Shard thread only. */
 final class GroupGrowth {
-  /** A note up to this length can always replace a shorter one. */
+  /** A note up to this length can replace a shorter one without room. */
   private static final int FREE_NOTE_CHARS = 64;
 
+  /**
+   * That holds while the coordinator's groups have less than this size in a checkpoint. Millions of
+   * packed offsets could otherwise grow to nine times what was admitted.
+   */
+  private static final long FREE_NOTES_BELOW_BYTES = 4 << 20;
+
   private final ConsumerGroup group;
+  private final boolean hasFreeNotes;
+  private final Set<PartitionKey> newBlocks = new HashSet<>();
   private long offsetBytes;
   private long memberBytes;
   private int partitions;
 
-  private GroupGrowth(ConsumerGroup group) {
+  private GroupGrowth(ConsumerGroup group, boolean hasFreeNotes) {
+    this.hasFreeNotes = hasFreeNotes;
     this.group = group;
   }
 
@@ -34,7 +46,9 @@ final class GroupGrowth {
     String name = command.getGroup();
     ConsumerGroup known = table.find(name);
     GroupGrowth sum =
-        new GroupGrowth(known == null ? new ConsumerGroup(name, 0, 0, 0, () -> 0) : known);
+        new GroupGrowth(
+            known == null ? new ConsumerGroup(name, 0, 0, 0, () -> 0) : known,
+            table.bytes() < FREE_NOTES_BELOW_BYTES);
     sum.add(command);
     return table
         .usage()
@@ -49,13 +63,13 @@ final class GroupGrowth {
           memberBytes += group.starts().growthBy(command.getJoin().getTopicsList());
         }
       }
-      case COMMIT -> command.getCommit().getOffsetsList().forEach(this::addOffset);
+      case COMMIT -> addOffsets(command.getCommit().getOffsetsList(), false);
       case RESET -> {
-        command.getReset().getOffsetsList().forEach(this::addOffset);
+        addOffsets(command.getReset().getOffsetsList(), false);
         memberBytes += HeapBytes.ofText(command.getReset().getRequestId());
       }
       case COPY -> {
-        command.getCopy().getOffsetsList().forEach(this::addOffset);
+        addOffsets(command.getCopy().getOffsetsList(), command.getCopy().getRound() != 0);
         addConfig(command.getCopy().getSettings().getConfig());
       }
       case ASSIGN ->
@@ -91,7 +105,9 @@ final class GroupGrowth {
         addOffset(
             new PartitionKey(offset.getTopicId(), offset.getPartition()),
             offset.getTopic(),
-            offset.getNote());
+            offset.getOffset(),
+            offset.getNote(),
+            false);
       }
       memberBytes += change.hasHold() ? HeapBytes.HELD + 2L * offset.getSerializedSize() : 0;
     }
@@ -136,15 +152,29 @@ final class GroupGrowth {
             + (long) HeapBytes.UNCOMMITTED * partitions;
   }
 
-  private void addOffset(OffsetToCommit offset) {
-    addOffset(PartitionKey.of(offset.getSource()), offset.getSource().getTopic(), offset.getNote());
+  private void addOffsets(List<OffsetToCommit> offsets, boolean isCopied) {
+    for (OffsetToCommit offset : offsets) {
+      GroupSource source = offset.getSource();
+      addOffset(
+          PartitionKey.of(source),
+          source.getTopic(),
+          offset.getOffset(),
+          offset.getNote(),
+          isCopied);
+    }
   }
 
   /** A shorter note makes no room for others, because its offset may be refused. */
-  private void addOffset(PartitionKey key, String topic, String note) {
+  private void addOffset(
+      PartitionKey key, String topic, long offset, String note, boolean isCopied) {
     long before = HeapBytes.ofOffset(group.offsets().get(key));
-    if (before == 0 || note.length() > FREE_NOTE_CHARS) {
-      offsetBytes += Math.max(0, HeapBytes.ofOffset(topic, note) - before);
+    if (before == 0 || note.length() > FREE_NOTE_CHARS || !hasFreeNotes) {
+      offsetBytes += Math.max(0, HeapBytes.ofOffset(offset, note, isCopied) - before);
+    }
+    if (before == 0
+        && newBlocks.add(OffsetBlocks.startOf(key))
+        && !group.offsets().countsBlockOf(key)) {
+      offsetBytes += HeapBytes.ofBlock(topic);
     }
   }
 }

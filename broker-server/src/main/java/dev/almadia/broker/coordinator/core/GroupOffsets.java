@@ -4,9 +4,11 @@ package dev.almadia.broker.coordinator.core;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PartitionRecord;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.NavigableMap;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +17,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A partition that a member owns has a record here even before its first commit, because it
  * counts towards the group's limits. The records have no owner fields; {@link NativeProtocol} keeps
- * those.
+ * those. They are always packed ({@link OffsetBlocks}), so a join does not make them larger.
  */
 final class GroupOffsets {
-  private final NavigableMap<PartitionKey, PartitionRecord> records = new TreeMap<>();
-  private long bytes;
-  private long heapBytes;
+  private static final byte[][] NO_BLOCKS = {};
+
+  /** By topic id and partition. None is empty. */
+  private byte[][] blocks = NO_BLOCKS;
+
+  private long commitTimeMs;
+  private int size;
+  private int bytes;
+  private int heapBytes;
   private int storedCount;
 
   /** Whether a client has committed it. A negative offset of a Kafka client is no position. */
@@ -29,7 +37,7 @@ final class GroupOffsets {
   }
 
   int size() {
-    return records.size();
+    return size;
   }
 
   /** An upper bound of its size in a checkpoint. */
@@ -38,17 +46,58 @@ final class GroupOffsets {
   }
 
   /** All records, by topic id and partition. */
-  Collection<PartitionRecord> all() {
-    return Collections.unmodifiableCollection(records.values());
+  List<PartitionRecord> all() {
+    List<PartitionRecord> all = new ArrayList<>(size);
+    for (byte[] block : blocks) {
+      all.addAll(OffsetBlocks.records(block));
+    }
+    return all;
+  }
+
+  /** A few partitions, among them at least one of each topic. */
+  List<GroupSource> samples() {
+    return Arrays.stream(blocks).map(block -> OffsetBlocks.first(block).getSource()).toList();
   }
 
   @Nullable PartitionRecord get(PartitionKey key) {
-    return records.get(key);
+    int place = placeOf(key);
+    return place < 0 ? null : OffsetBlocks.find(blocks[place], key.partition());
   }
 
   boolean hasTopic(long topicId) {
-    PartitionKey first = records.ceilingKey(new PartitionKey(topicId, 0));
-    return first != null && first.topicId() == topicId;
+    int place = placeOf(new PartitionKey(topicId, 0));
+    return place >= 0
+        || (~place < blocks.length && OffsetBlocks.startOf(blocks[~place]).topicId() == topicId);
+  }
+
+  /** Whether the partition's block has an offset, and so counts in {@link #heapBytes}. */
+  boolean countsBlockOf(PartitionKey key) {
+    int place = placeOf(key);
+    return place >= 0 && OffsetBlocks.hasStored(blocks[place]);
+  }
+
+  /** The index of the partition's block, or the complement of the index that it would get. */
+  private int placeOf(PartitionKey key) {
+    PartitionKey start = OffsetBlocks.startOf(key);
+    int low = 0;
+    int high = blocks.length - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      int order = OffsetBlocks.startOf(blocks[middle]).compareTo(start);
+      if (order == 0) {
+        return middle;
+      } else if (order < 0) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return ~low;
+  }
+
+  /** The newest commit since the group was created or restored. No entry may depend on it. */
+  long commitTimeMs() {
+    return commitTimeMs;
   }
 
   /** Commits an offset. A give-back only lowers the committed one, and others only raise it. */
@@ -79,27 +128,82 @@ final class GroupOffsets {
 
   /** The partition's record, or a new one that is not stored yet. */
   PartitionRecord recordOf(GroupSource source) {
-    PartitionRecord known = records.get(PartitionKey.of(source));
+    PartitionRecord known = get(PartitionKey.of(source));
     return known != null ? known : PartitionRecord.newBuilder().setSource(source).build();
   }
 
+  /** Takes the records of a checkpoint. Packs each block once. */
+  static GroupOffsets of(List<PartitionRecord> records) {
+    Map<PartitionKey, PartitionRecord> sorted = new TreeMap<>();
+    records.forEach(record -> sorted.put(PartitionKey.of(record.getSource()), record));
+    Map<PartitionKey, List<PartitionRecord>> byBlock = new LinkedHashMap<>();
+    GroupOffsets offsets = new GroupOffsets();
+    sorted.forEach(
+        (key, record) -> {
+          byBlock
+              .computeIfAbsent(OffsetBlocks.startOf(key), start -> new ArrayList<>())
+              .add(record);
+          offsets.count(record, 1);
+        });
+    offsets.blocks = byBlock.values().stream().map(OffsetBlocks::of).toArray(byte[][]::new);
+    for (byte[] block : offsets.blocks) {
+      offsets.heapBytes += heapBytesOf(block);
+    }
+    return offsets;
+  }
+
   void put(PartitionRecord record) {
-    PartitionRecord before = records.put(PartitionKey.of(record.getSource()), record);
-    bytes += CheckpointBytes.ofPartition(record) - CheckpointBytes.ofPartition(before);
-    count(before, -1);
-    count(record, 1);
+    replace(PartitionKey.of(record.getSource()), record);
   }
 
   void remove(PartitionKey key) {
-    PartitionRecord before = records.remove(key);
-    bytes -= CheckpointBytes.ofPartition(before);
-    count(before, -1);
+    replace(key, null);
+  }
+
+  private void replace(PartitionKey key, @Nullable PartitionRecord record) {
+    int place = placeOf(key);
+    if (place < 0) {
+      if (record != null) {
+        splice(~place, 0, OffsetBlocks.of(List.of(record)));
+      }
+    } else {
+      count(OffsetBlocks.find(blocks[place], key.partition()), -1);
+      heapBytes -= heapBytesOf(blocks[place]);
+      splice(place, 1, OffsetBlocks.with(blocks[place], key.partition(), record));
+    }
+    count(record, 1);
+  }
+
+  /** Removes so many blocks at this index, and inserts the block if there is one. */
+  private void splice(int place, int removed, byte @Nullable [] block) {
+    int added = block == null ? 0 : 1;
+    if (added != removed) {
+      byte[][] next = Arrays.copyOf(blocks, blocks.length + added - removed);
+      System.arraycopy(
+          blocks, place + removed, next, place + added, blocks.length - place - removed);
+      blocks = next;
+    }
+    if (block != null) {
+      blocks[place] = block;
+      heapBytes += heapBytesOf(block);
+    }
+  }
+
+  /** A block without any offset counts with its group's members. */
+  private static int heapBytesOf(byte[] block) {
+    return OffsetBlocks.hasStored(block)
+        ? HeapBytes.ofBlock(OffsetBlocks.first(block).getSource().getTopic())
+        : 0;
   }
 
   private void count(@Nullable PartitionRecord record, int sign) {
-    long its = HeapBytes.ofOffset(record);
-    heapBytes += sign * its;
-    storedCount += sign * Long.signum(its);
+    if (record != null) {
+      size += sign;
+      storedCount += isStored(record) ? sign : 0;
+      bytes += sign * (int) CheckpointBytes.ofPartition(record);
+      heapBytes += sign * HeapBytes.ofOffset(record);
+      commitTimeMs = Math.max(commitTimeMs, record.getCommitTimeMs());
+    }
   }
 
   /** The heap of the records that have an offset. */
@@ -108,6 +212,6 @@ final class GroupOffsets {
   }
 
   int uncommittedCount() {
-    return records.size() - storedCount;
+    return size - storedCount;
   }
 }

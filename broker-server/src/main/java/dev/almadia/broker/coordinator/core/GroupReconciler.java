@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import com.google.common.collect.Iterables;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.GroupCommand;
@@ -16,6 +17,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The periodic decisions of a coordinator's leader: it assigns partitions, and times out leases,
@@ -52,7 +54,18 @@ public final class GroupReconciler {
    */
   static final int WORK_PER_TURN = 100_000;
 
-  /** Timers of each group seen in this leadership. */
+  /** A sweep visits so many packed groups in one step. Each may cause a command. */
+  static final int SWEEP_GROUPS = 200;
+
+  static final long SWEEP_STEP_MS = 200;
+
+  /** The last group that the running sweep has visited; null if none runs. */
+  private @Nullable String sweptName;
+
+  private boolean isSweepWanted;
+  private long nextSweepStepMs = Long.MIN_VALUE;
+
+  /** Timers of each group that has members or a deadline. */
   private final Map<String, GroupTimers> timersByGroup = new HashMap<>();
 
   /** Groups waiting for a turn, oldest first. */
@@ -99,7 +112,9 @@ public final class GroupReconciler {
   public boolean isPlanned(CoordinatorMachine machine, String name) {
     ConsumerGroup group = machine.find(name);
     GroupTimers timers = timersByGroup.get(name);
-    return group == null || (timers != null && timers.isPlanned(group, topicsVersion));
+    return group == null
+        || group.memberCount() == 0
+        || (timers != null && timers.isPlanned(group, topicsVersion));
   }
 
   /** Marks a changed or deleted group for the next turn. */
@@ -108,16 +123,17 @@ public final class GroupReconciler {
   }
 
   /**
-   * Returns the commands to propose now. Examines only groups that changed or are due, and all
-   * groups after the topics changed.
+   * Returns the commands to propose now. Examines only groups that changed or are due. After the
+   * topics changed, it examines all unpacked groups, and begins to sweep the packed ones.
    */
   public List<GroupCommand> turn(CoordinatorMachine machine, MetadataImage image, Now now) {
-    if (topicsVersion == 0
-        || accessRevision != image.access().revision()
-        || topicsChanged(image.topics())) {
+    boolean hasNewTopics = topicsVersion == 0 || topicsChanged(image.topics());
+    if (hasNewTopics || accessRevision != image.access().revision()) {
       topicsVersion++;
-      machine.groups().forEach(group -> changed.add(group.name()));
+      machine.groups().unpacked().forEach(group -> changed.add(group.name()));
     }
+    isSweepWanted |= hasNewTopics;
+    sweep(machine.groups(), now.monotonicMs());
     topics = image.topics();
     accessRevision = image.access().revision();
     while (!dues.isEmpty() && dues.first().atMs() <= now.monotonicMs()) {
@@ -145,9 +161,31 @@ public final class GroupReconciler {
       if (timers.leftOut() > leftOut) {
         overLimit.put(name, timers.leftOut());
       }
-      dues.add(new Due(timers.dueMs(), name));
+      if (timers.dueMs() != Long.MAX_VALUE) {
+        dues.add(new Due(timers.dueMs(), name));
+      } else if (group.memberCount() == 0) {
+        timersByGroup.remove(name);
+      }
     }
     return commands;
+  }
+
+  /** Gives the next packed groups a turn. A sweep that is wanted waits for the one that runs. */
+  private void sweep(GroupStore groups, long nowMs) {
+    if (sweptName == null && isSweepWanted) {
+      isSweepWanted = false;
+      sweptName = "";
+    }
+    if (sweptName == null || nowMs < nextSweepStepMs) {
+      return;
+    }
+    List<String> names = new ArrayList<>();
+    Iterables.addAll(
+        names, Iterables.limit(groups.all().tailMap(sweptName, false).keySet(), SWEEP_GROUPS));
+    changed.addAll(names);
+    boolean isOver = names.size() < SWEEP_GROUPS;
+    sweptName = isOver ? null : names.get(SWEEP_GROUPS - 1);
+    nextSweepStepMs = isOver ? Long.MIN_VALUE : nowMs + SWEEP_STEP_MS;
   }
 
   /**

@@ -236,9 +236,9 @@ final class GroupTimers {
   /** Follows members and topics; whether there was something to do. */
   private boolean plan(ConsumerGroup group, MetadataImage image, List<GroupCommand> wanted) {
     TreeSet<Long> gone = new TreeSet<>();
-    for (PartitionRecord partition : group.offsets().all()) {
-      if (isGone(partition.getSource(), image)) {
-        gone.add(partition.getSource().getTopicId());
+    for (GroupSource source : group.offsets().samples()) {
+      if (isGone(source, image)) {
+        gone.add(source.getTopicId());
       }
     }
     if (!gone.isEmpty()) {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator.core;
 
 import com.google.common.base.CharMatcher;
+import com.google.protobuf.CodedOutputStream;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.JoinGroup;
 import dev.almadia.internal.v1.KafkaAssignment;
@@ -16,10 +17,29 @@ import org.jspecify.annotations.Nullable;
  * may change them.
  */
 public final class HeapBytes {
-  /** An empty group, with its leader's timers and its measured lag. */
-  private static final int GROUP = 1_500;
+  /** A packed group with its map entry, but without its name, its head and its blocks. */
+  private static final int GROUP = 150;
 
-  private static final int OFFSET = 280;
+  /** What a group takes more while it is unpacked, with its leader's timers and measured lag. */
+  static final int UNPACKED = 1_400;
+
+  /** A packed offset. Most take half of it, but a later commit of larger numbers needs no room. */
+  private static final int OFFSET = 8;
+
+  /** The array and the header of a block of offsets, and its first time. */
+  private static final int BLOCK = 48;
+
+  /** The numbers of an offset from here on, or of a negative one, count at their widest. */
+  private static final long WIDE_OFFSET = 1L << 41;
+
+  private static final int WIDE = 16;
+
+  /** The round of a copied offset. */
+  private static final int ROUND = 12;
+
+  /** The objects of a record that is not packed. */
+  private static final int RECORD = 280;
+
   private static final int TEXT = 52;
   private static final int MEMBER = 500;
   private static final int NESTED = 160;
@@ -28,9 +48,9 @@ public final class HeapBytes {
   static final int OWNER = 280;
 
   /** An owned partition that has no offset yet. */
-  static final int UNCOMMITTED = OFFSET;
+  static final int UNCOMMITTED = RECORD;
 
-  static final int HELD = OFFSET + TEXT;
+  static final int HELD = RECORD + TEXT;
 
   /** A departed member, or the id of a reset. */
   static final int HISTORY = NESTED;
@@ -41,17 +61,27 @@ public final class HeapBytes {
   private HeapBytes() {}
 
   static long ofGroup(String name) {
-    return GROUP + 2 * ofText(name);
+    return GROUP + ofText(name);
   }
 
-  static long ofOffset(String topic, String note) {
-    return OFFSET + topic.length() + ofText(note);
+  static int ofBlock(String topic) {
+    return BLOCK + topic.length();
   }
 
-  static long ofOffset(@Nullable PartitionRecord record) {
+  static int ofOffset(long offset, String note, boolean isCopied) {
+    return OFFSET
+        + (offset < 0 || offset >= WIDE_OFFSET ? WIDE : 0)
+        + (note.isEmpty() ? 0 : 2 + CodedOutputStream.computeStringSizeNoTag(note))
+        + (isCopied ? ROUND : 0);
+  }
+
+  static int ofOffset(@Nullable PartitionRecord record) {
     return record == null || !GroupOffsets.isStored(record)
         ? 0
-        : ofOffset(record.getSource().getTopic(), record.getNote());
+        : ofOffset(
+            record.hasCommittedOffset() ? record.getCommittedOffset() : -1,
+            record.getNote(),
+            record.getCopiedRound() != 0);
   }
 
   static long ofText(String text) {

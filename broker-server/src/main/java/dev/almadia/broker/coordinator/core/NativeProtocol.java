@@ -95,7 +95,9 @@ final class NativeProtocol implements GroupProtocol {
     assignedMetadataRevision = kept.getAssignedMetadataRevision();
     departed.addAll(kept.getDepartedList());
     kept.getMembersList().forEach(this::putMember);
-    kept.getPartitionsList()
+    kept.getPartitionsList().stream()
+        .filter(
+            partition -> !partition.getMemberId().isEmpty() || !GroupOffsets.isStored(partition))
         .forEach(
             partition ->
                 put(
@@ -484,11 +486,11 @@ final class NativeProtocol implements GroupProtocol {
       disown(ownerBefore, key);
       own(ownerId, key);
     }
-    PartitionRecord record = offsets.recordOf(partition.getSource());
-    if (ownerId.isEmpty() && !GroupOffsets.isStored(record)) {
+    PartitionRecord known = offsets.get(key);
+    if (known == null && !ownerId.isEmpty()) {
+      offsets.put(offsets.recordOf(partition.getSource()));
+    } else if (known != null && ownerId.isEmpty() && !GroupOffsets.isStored(known)) {
       offsets.remove(key);
-    } else {
-      offsets.put(record);
     }
   }
 }

@@ -11,6 +11,7 @@ import dev.almadia.internal.v1.JoinGroup;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.TransactionsState;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class CopiedOffsetsTest {
@@ -23,7 +24,10 @@ class CopiedOffsetsTest {
   /** Each command meets a table that was restored from its checkpoint. */
   private long offsetAfter(GroupCommand.Builder command) {
     table.change(++index, command.setGroup("billing").setTimeMs(100).build());
-    table = new ConsumerGroupTable(table.state());
+    table =
+        new ConsumerGroupTable(
+            Objects.requireNonNull(GroupStore.restore(table.store().checkpoint(table.state()))),
+            Capacity.UNLIMITED);
     return table.find("billing").offsets().recordOf(SOURCE).getCommittedOffset();
   }
 
