@@ -50,7 +50,9 @@ public record CoordinatorCommands(BrokerContext broker) {
               @Override
               public @Nullable EntryDraft draft(Place place, StateMachine state) {
                 CoordinatorMachine machine = (CoordinatorMachine) state;
-                admission = machine.admit(command.apply(machine, place.nowMs()), hasOwners(broker));
+                admission =
+                    machine.admit(
+                        command.apply(machine, place.nowMs()), broker.image().featureLevel());
                 return admission.draft(place.nextOffset(), place.lastMaxTimestampMs());
               }
 

@@ -88,7 +88,7 @@ final class KafkaProposal implements Proposal {
             .setTimeMs(place.nowMs())
             .setKafka(change.setMetadataRevision(broker.image().revision()))
             .build();
-    return machine.admit(command, CoordinatorCommands.hasOwners(broker));
+    return machine.admit(command, broker.image().featureLevel());
   }
 
   private void reply(KafkaGroupResponse response) {

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
@@ -34,15 +35,16 @@ public final class Admission {
   private final CoordinatorMachine machine;
   private final Capacity capacity;
   private final boolean hasOwners;
+  private final boolean replacesIds;
   private final GroupCommand.Builder entry;
   private final List<Runnable> reservations = new ArrayList<>();
   private final @Nullable BrokerError refusal;
 
-  Admission(
-      CoordinatorMachine machine, Capacity capacity, GroupCommand command, boolean hasOwners) {
+  Admission(CoordinatorMachine machine, Capacity capacity, GroupCommand command, int featureLevel) {
     this.machine = machine;
     this.capacity = capacity;
-    this.hasOwners = hasOwners;
+    hasOwners = featureLevel >= Feature.OWNERS.level();
+    replacesIds = featureLevel >= Feature.REPLACED_IDS.level();
     entry =
         command.toBuilder()
             .setOwner(hasOwners ? command.getOwner() : "")
@@ -119,6 +121,8 @@ public final class Admission {
       entry.getCloseBuilder().clearAbortIds().addAllAbortIds(ofKafka);
     }
     entry.setEvicts(hasOwners && machine.isShortOfOutcomes());
+    entry.setAdmitted(
+        replacesIds && entry.getEvicts() && !machine.transactions().kafka().ids().isAboveFloor());
   }
 
   private Decision<Ok> admitKafka(KafkaTransactions table, Growth none) {
@@ -133,15 +137,23 @@ public final class Admission {
           Growth.of(known.getOwner(), "")
               .and(Resource.MARKERS, Math.min(added, FrozenLimits.PARTICIPANTS_MAX)));
     }
-    if (!request.hasInit() || (none.owner().isEmpty() && !table.ids().fits(name))) {
-      // A full table evicts an id for each new one.
-      return Decision.ok();
-    }
-    return evictOrReserve(
+    // Before the feature, only a full table makes room, when the entry is applied.
+    return request.hasInit() && replacesIds ? admitNewId(table.ids(), name, none) : Decision.ok();
+  }
+
+  /** When room is short, a new id replaces idle ones. It needs free room only if all are busy. */
+  private Decision<Ok> admitNewId(TransactionalIds ids, String name, Growth none) {
+    Growth growth =
         none.and(Resource.IDS, 1)
             .and(Resource.ID_NAME_BYTES, TransactionalIds.bytesOf(name))
-            .and(Resource.TRANSACTION_BYTES, HeapBytes.ofId(name)),
-        () -> table.ids().replacedBy(name, none.owner(), request.getTimeMs()));
+            .and(Resource.TRANSACTION_BYTES, ReplaceableIds.heapBytesOf(name));
+    if (ids.fits(name) && !(ids.isAboveFloor() && capacity.isShort(growth))) {
+      return Decision.ok();
+    }
+    List<String> replaced = ids.claimFor(name);
+    entry.addAllReplacedIds(replaced);
+    reservations.add(() -> ids.release(replaced));
+    return replaced.isEmpty() ? reserve(growth) : Decision.ok();
   }
 
   /** A principal replaces only what is its own or nobody's. */
@@ -183,8 +195,8 @@ public final class Admission {
   }
 
   /**
-   * Ends a refused proposal. Kafka's clients get a code at which they stop, unless the room frees
-   * itself.
+   * Ends a refused proposal. Kafka's consumers get a code at which they stop. Its producers retry,
+   * because their room frees itself.
    */
   public GroupResult refused() {
     end();
@@ -192,14 +204,12 @@ public final class Admission {
         entry.getKafka().hasCommit() || entry.getKafka().hasHold()
             ? GroupCode.INVALID_COMMIT_OFFSET_SIZE
             : GroupCode.GROUP_MAX_SIZE_REACHED;
-    GroupCode ofTransaction =
-        entry.getKafkaTransaction().hasInit()
-            ? GroupCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-            : GroupCode.CONCURRENT_TRANSACTIONS;
     return GroupResult.newBuilder()
         .setFailure(Failures.of(Objects.requireNonNull(refusal)))
         .setKafka(ofGroup.response())
-        .setKafkaTransaction(KafkaTransactionResponse.newBuilder().setError(ofTransaction.number()))
+        .setKafkaTransaction(
+            KafkaTransactionResponse.newBuilder()
+                .setError(GroupCode.CONCURRENT_TRANSACTIONS.number()))
         .build();
   }
 

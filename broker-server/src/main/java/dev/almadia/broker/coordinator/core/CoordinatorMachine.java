@@ -101,11 +101,11 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
   /**
    * Checks a command before the leader appends it.
    *
-   * @param hasOwners whether the cluster uses the feature "owners"
+   * @param featureLevel the cluster's level, which decides what the entry may contain
    */
-  public Admission admit(GroupCommand command, boolean hasOwners) {
+  public Admission admit(GroupCommand command, int featureLevel) {
     proposals++;
-    return new Admission(this, capacity, command, hasOwners);
+    return new Admission(this, capacity, command, featureLevel);
   }
 
   void proposalEnded() {

@@ -120,6 +120,7 @@ public final class KafkaTransactions {
       if (command.getEvicts()) {
         ids.replacedBy(request.getName(), command.getOwner(), nowMs).forEach(ids::evict);
       }
+      command.getReplacedIdsList().forEach(ids::evictIfIdle);
       if (!ids.makeRoom(request.getName())) {
         return GroupCode.CONCURRENT_TRANSACTIONS;
       }

@@ -91,6 +91,7 @@ public final class TransactionTable {
         || command.hasClose()
         || command.hasDelivered()
         || command.hasTakeOver()
+        || command.hasDeleteProducers()
         || command.getCopy().hasProducer()
         || command.hasKafkaTransaction();
   }
@@ -106,7 +107,10 @@ public final class TransactionTable {
   private GroupResult dispatch(Entry entry, GroupCommand command, ConsumerGroupTable groups) {
     if (command.getEvicts() && command.hasClose()) {
       outcomes.advance(command.getClose().getTimeMs(), 0);
-      kafka.ids().surplus(command.getClose().getTimeMs()).forEach(kafka.ids()::evict);
+      // With `admitted`, the leader has found that the ids may stay.
+      if (!command.getAdmitted()) {
+        kafka.ids().surplus(command.getClose().getTimeMs()).forEach(kafka.ids()::evict);
+      }
     } else if (command.getEvicts() && !command.hasKafkaTransaction()) {
       idleProducers(command.getTimeMs(), owner -> Admission.mayEvict(command.getOwner(), owner))
           .stream()
@@ -130,6 +134,8 @@ public final class TransactionTable {
           .getAbortIdsList()
           .forEach(id -> kafka.fence(TransactionId.of(id), entry, outcomes.closedUntilMs()));
       announceMarkers();
+    } else if (command.hasDeleteProducers()) {
+      command.getDeleteProducers().getProducersList().forEach(this::deleteIfUnchanged);
     } else if (command.hasCopy()) {
       outcomes.advance(command.getTimeMs());
       return copyNote(command.getCopy(), command.getTimeMs());
@@ -290,7 +296,9 @@ public final class TransactionTable {
         .toList();
   }
 
-  /** A producer with a note is never forgotten: it would read its source from the beginning. */
+  /**
+   * A producer with a note stays until it is deleted: it would read its source from the beginning.
+   */
   List<TransactionalProducer> idleProducers(long timeMs, Predicate<String> ofOwner) {
     return producers.values().stream()
         .filter(producer -> producer.getNote().isEmpty() && ofOwner.test(producer.getOwner()))
@@ -302,6 +310,15 @@ public final class TransactionTable {
     List<TransactionalProducer> idle = idleProducers(timeMs, owner -> true);
     idle.forEach(this::forget);
     return !idle.isEmpty();
+  }
+
+  private void deleteIfUnchanged(TransactionalProducer seen) {
+    TransactionalProducer known = producers.get(seen.getProducerId());
+    if (known != null
+        && known.getEpoch() == seen.getEpoch()
+        && known.getUsedMs() == seen.getUsedMs()) {
+      forget(known);
+    }
   }
 
   private void forget(TransactionalProducer producer) {
@@ -329,6 +346,11 @@ public final class TransactionTable {
     return producers.getOrDefault(name, TransactionalProducer.getDefaultInstance());
   }
 
+  /** All producers, by name. */
+  public List<TransactionalProducer> producers() {
+    return List.copyOf(producers.values());
+  }
+
   public KafkaTransactions kafka() {
     return kafka;
   }
@@ -340,7 +362,8 @@ public final class TransactionTable {
 
   /** Whether a close that evicts would free anything at this time. */
   public boolean hasEvictable(long timeMs) {
-    return outcomes.hasDeadlineUpTo(timeMs) || !kafka.ids().surplus(timeMs).isEmpty();
+    return outcomes.hasDeadlineUpTo(timeMs)
+        || (kafka.ids().isAboveFloor() && !kafka.ids().surplus(timeMs).isEmpty());
   }
 
   public Outcomes outcomes() {

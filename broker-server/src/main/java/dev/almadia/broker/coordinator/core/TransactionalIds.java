@@ -18,6 +18,12 @@ import org.jspecify.annotations.Nullable;
 /** The transactional ids of one coordinator, within their bounds. Shard thread only. */
 final class TransactionalIds {
   /**
+   * A coordinator keeps ids with so much heap, about 1,200, even if other state has filled the
+   * memory. Otherwise each new id would replace one that is in use.
+   */
+  static final long FLOOR_BYTES = 512 << 10;
+
+  /**
    * The ids with at most one transaction, longest idle first. Flink leaves one behind with each
    * checkpoint.
    */
@@ -28,6 +34,7 @@ final class TransactionalIds {
   /** Tells the ids that must stay, because a transaction is open or undelivered. */
   private final Predicate<TransactionalIdRecord> isBusy;
 
+  private final ReplaceableIds replaceable = new ReplaceableIds();
   private int nameBytes;
 
   private final Capacity capacity;
@@ -49,6 +56,7 @@ final class TransactionalIds {
       count(id, 1);
     }
     (id.getRegular() ? regular : casual).put(id.getName(), id);
+    replaceable.touch(id);
   }
 
   Stream<TransactionalIdRecord> all() {
@@ -67,7 +75,8 @@ final class TransactionalIds {
   }
 
   /**
-   * The idle ids that a principal's new id may replace; none if they would not make enough room.
+   * The idle ids that a principal's new id replaces in an entry of 0.5.0; none if they would not
+   * make enough room.
    */
   List<String> replacedBy(String name, String principal, long nowMs) {
     return idle(bytesOf(name), principal, nowMs);
@@ -102,6 +111,31 @@ final class TransactionalIds {
     return missingBytes <= 0 ? replaced : List.of();
   }
 
+  boolean isAboveFloor() {
+    return replaceable.heapBytes() > FLOOR_BYTES;
+  }
+
+  /** The leader chooses idle ids that make room for a new one, and later releases them. */
+  List<String> claimFor(String name) {
+    return replaceable.claim(bytesOf(name), other -> !isIdle(other));
+  }
+
+  void release(List<String> claimed) {
+    replaceable.release(claimed);
+  }
+
+  /** Evicts an id that an entry names, unless it has gone or become busy meanwhile. */
+  void evictIfIdle(String name) {
+    if (isIdle(name)) {
+      evict(name);
+    }
+  }
+
+  private boolean isIdle(String name) {
+    TransactionalIdRecord id = find(name);
+    return id != null && !isBusy.test(id);
+  }
+
   void evict(String name) {
     count(remove(name), -1);
   }
@@ -117,7 +151,11 @@ final class TransactionalIds {
       nameBytes += bytes;
       capacity.add(Resource.IDS, id.getOwner(), sign);
       capacity.add(Resource.ID_NAME_BYTES, id.getOwner(), bytes);
-      capacity.add(Resource.TRANSACTION_BYTES, id.getOwner(), sign * HeapBytes.ofId(id.getName()));
+      capacity.add(
+          Resource.TRANSACTION_BYTES,
+          id.getOwner(),
+          sign * ReplaceableIds.heapBytesOf(id.getName()));
+      replaceable.count(id, sign);
     }
   }
 

@@ -11,6 +11,7 @@ import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.coordinator.CoordinatorCapacities;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
+import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.internal.v1.CloseTransactions;
@@ -38,12 +39,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AdmissionTest {
+  private static final int LEVEL = Feature.REPLACED_IDS.level();
+  private static final int LEVEL_BEFORE_OWNERS = Feature.OWNERS.level() - 1;
   private static final String NOTE = "n".repeat(400);
 
   private MemoryBounds memory;
   private CoordinatorCapacities capacities;
   private CoordinatorMachine machine;
   private boolean hasOwners = true;
+  private int level = LEVEL;
   private long index;
   private long nowMs = 1_000_000;
 
@@ -123,7 +127,7 @@ class AdmissionTest {
     List<Admission> inFlight = new ArrayList<>();
     fill(
         n ->
-            inFlight.add(machine.admit(commit("run-" + n, 10, NOTE).build(), true))
+            inFlight.add(machine.admit(commit("run-" + n, 10, NOTE).build(), LEVEL))
                 && inFlight.get(n).draft(0, 0) != null);
     inFlight.forEach(Admission::end);
     KafkaCoordinator leader = new KafkaCoordinator(machine, () -> nowMs);
@@ -152,7 +156,8 @@ class AdmissionTest {
   void entriesHaveNoNewFieldsBeforeTheFeature() {
     GroupCommand plain = heartbeat("billing", "a").build();
 
-    EntryDraft draft = machine.admit(plain.toBuilder().setOwner("ads").build(), false).draft(0, 0);
+    EntryDraft draft =
+        machine.admit(plain.toBuilder().setOwner("ads").build(), LEVEL_BEFORE_OWNERS).draft(0, 0);
 
     assertThat(Objects.requireNonNull(draft).payload()).isEqualTo(plain.toByteArray());
   }
@@ -163,38 +168,125 @@ class AdmissionTest {
 
     assertThat(fill(n -> passes("ads", commit("run-" + n, 1, "")))).isEqualTo(8_750);
     assertThat(fill(n -> passes("ads", takeOver("run-" + n)))).isEqualTo(1_750);
-    assertThat(fill(n -> passes("ads", init("run-" + n)))).isEqualTo(17_500);
-    assertThat(fill(n -> passes("ads", add("run-" + n, 1_000)))).isEqualTo(87);
+    assertThat(IntStream.range(0, 19_000)).allMatch(n -> passes("ads", init(idOf(n))));
+    assertThat(ids()).hasSize(17_500);
+    assertThat(fill(n -> passes("ads", add(idOf(1_500 + n), 1_000)))).isEqualTo(87);
     assertThat(List.of(commit("shop", 1, ""), takeOver("shop"), init("shop"), add("shop", 1_000)))
         .allMatch(command -> passes("shop", command));
     assertThat(fill(n -> passes("", takeOver("other-" + n)))).isEqualTo(249);
   }
 
   @Test
-  void aPrincipalReplacesOnlyItsOwnIdleIdsAndProducers() {
-    assertThat(
-            passes("shop", init("shop"))
-                && passes("shop", takeOver("shop"))
-                && passes("ads", takeOver("old")))
-        .isTrue();
-    fill(n -> passes("ads", init("run-" + n)));
-    assertThat(passes("ads", init("run-1")) && passes("ads", add("run-2", 3))).isTrue();
-
+  void aPrincipalReplacesOnlyItsOwnIdleProducers() {
+    assertThat(passes("shop", takeOver("shop")) && passes("ads", takeOver("old"))).isTrue();
+    fill(n -> passes("ads", takeOver("run-" + n)));
     nowMs += FrozenLimits.PRODUCER_IDLE_MS;
 
-    assertThat(passes("ads", init("new")) && passes("ads", takeOver("new"))).isTrue();
-    assertThat(machine.transactions().kafka().ids().all().map(TransactionalIdRecord::getName))
-        .contains("shop", "new")
-        .doesNotContain("run-0");
+    assertThat(passes("ads", takeOver("new"))).isTrue();
     assertThat(machine.transactions().producer("old").getEpoch()).isZero();
     assertThat(machine.transactions().producer("shop").getEpoch()).isOne();
   }
 
   @Test
-  void newIdsLeaveRoomForTheWritesOfExistingOnes() {
-    fill(n -> passes("ads", init("run-" + n)));
+  void aNewIdReplacesTheLongestIdleIdOfTheLargestOwner() {
+    assertThat(passes("shop", init("shop")) && passes("ads", init("open"))).isTrue();
+    assertThat(passes("ads", add("open", 3))).isTrue();
 
+    assertThat(IntStream.range(0, 5_000)).allMatch(n -> passes("ads", init(idOf(n))));
+    List<String> before = ids();
+    assertThat(before)
+        .startsWith("shop", "open")
+        .endsWith(idOf(4_999))
+        .hasSizeBetween(1_000, 1_500);
     assertThat(memory.of(Bound.TRANSACTIONS).admits("ads", 50_000)).isTrue();
+
+    memory.of(Bound.TRANSACTIONS).add("topic orders", 1 << 20);
+    assertThat(passes("shop", init("shop-2"))).isTrue();
+    assertThat(ids()).contains("shop", "open", "shop-2").doesNotContain(before.get(2));
+  }
+
+  @Test
+  void aFullTableReplacesAnIdOfTheLargestOwnerForACallerWithoutCredentials() {
+    start(1 << 30, new byte[0]);
+    assertThat(passes("shop", init("shop"))).isTrue();
+
+    assertThat(IntStream.range(0, 21_000)).allMatch(n -> passes("", init(idOf(n))));
+
+    assertThat(ids()).hasSize(FrozenLimits.TRANSACTIONAL_IDS_MAX).contains("shop");
+  }
+
+  @Test
+  void aFewIdsStayAlthoughOtherStateFillsTheMemory() {
+    memory.of(Bound.TRANSACTIONS).add("topic orders", 1 << 20);
+
+    assertThat(IntStream.range(0, 1_000)).allMatch(n -> passes("", init(idOf(n))));
+    nowMs += FrozenLimits.PRODUCER_IDLE_MS;
+    var close = GroupCommand.newBuilder().setClose(CloseTransactions.newBuilder().setTimeMs(nowMs));
+
+    assertThat(machine.transactions().hasEvictable(nowMs)).isFalse();
+    assertThat(passes("", close)).isTrue();
+    assertThat(ids()).hasSize(1_000);
+  }
+
+  @Test
+  void pendingIdsReplaceDifferentOnesAndSpareOneThatBecameBusy() {
+    assertThat(IntStream.range(0, 2_000)).allMatch(n -> passes("ads", init(idOf(n))));
+    List<String> before = ids();
+    Admission failed = machine.admit(init(idOf(2_000)).setOwner("ads").build(), level);
+    failed.end();
+    List<Admission> pending =
+        Stream.of(add(before.get(0), 1), init(idOf(2_001)), init(idOf(2_002)))
+            .map(command -> machine.admit(command.setOwner("ads").build(), level))
+            .toList();
+
+    for (Admission one : pending) {
+      machine.apply(Entry.seal(1, new EntryId(1, ++index), one.draft(0, 0)));
+      assertThat(one.applied(index).getKafkaTransaction().getError()).isZero();
+    }
+
+    assertThat(ids()).contains(before.get(0), before.get(2)).doesNotContain(before.get(1));
+  }
+
+  @Test
+  void aNewIdMustRetryOnlyWhileAllIdsAreBusy() {
+    fill(n -> passes("ads", init(idOf(n))) && passes("ads", add(idOf(n), 0)));
+
+    assertThat(run("ads", init("new")).getKafkaTransaction().getError())
+        .isEqualTo(GroupCode.CONCURRENT_TRANSACTIONS.number());
+    assertThat(passes("ads", init(idOf(0))) && passes("ads", init("new"))).isTrue();
+  }
+
+  @Test
+  void beforeReplacedIdsANewIdIsNeitherRefusedNorNamesOthers() {
+    level = LEVEL - 1;
+
+    assertThat(IntStream.range(0, 5_000)).allMatch(n -> passes("ads", init(idOf(n))));
+
+    assertThat(ids()).hasSize(5_000);
+  }
+
+  @Test
+  void aDeletedProducerLosesItsPlaceUnlessItWasUsedMeanwhile() {
+    var gone = run("ads", takeOver("gone")).getProducer();
+    var used = run("ads", takeOver("used")).getProducer();
+    assertThat(passes("ads", takeOver("used"))).isTrue();
+    GroupCommand.Builder delete = GroupCommand.newBuilder();
+    delete.getDeleteProducersBuilder().addProducers(gone).addProducers(used);
+
+    assertThat(passes("ads", delete) && passes("ads", delete)).isTrue();
+
+    assertThat(machine.transactions().producers()).hasSize(1);
+    assertThat(memory.of(Bound.TRANSACTIONS).heldBy("ads")).isEqualTo(HeapBytes.ofProducer("used"));
+    assertThat(run("ads", takeOver("gone")).getProducer().getEpoch())
+        .isGreaterThan(gone.getEpoch());
+  }
+
+  private static String idOf(int number) {
+    return "run-" + (100_000 + number);
+  }
+
+  private List<String> ids() {
+    return machine.transactions().kafka().ids().all().map(TransactionalIdRecord::getName).toList();
   }
 
   @Test
@@ -207,7 +299,11 @@ class AdmissionTest {
     assertThat(machine.transactions().hasEvictable(nowMs)).isTrue();
 
     var close = GroupCommand.newBuilder().setClose(CloseTransactions.newBuilder().setTimeMs(nowMs));
-    fill(n -> machine.isShortOfOutcomes() && passes("", close));
+    fill(
+        n ->
+            machine.isShortOfOutcomes()
+                && machine.transactions().hasEvictable(nowMs)
+                && passes("", close));
 
     assertThat(memory.of(Bound.TRANSACTIONS).admits("topic orders", 50_000)).isTrue();
     assertThat(machine.transactions().kafka().ids().find("run-4999")).isNotNull();
@@ -283,7 +379,9 @@ class AdmissionTest {
 
   private GroupResult run(String principal, GroupCommand.Builder command) {
     Admission admission =
-        machine.admit(command.setOwner(principal).setTimeMs(nowMs).build(), hasOwners);
+        machine.admit(
+            command.setOwner(principal).setTimeMs(nowMs).build(),
+            hasOwners ? level : LEVEL_BEFORE_OWNERS);
     EntryDraft draft = admission.draft(0, 0);
     if (draft == null) {
       return admission.refused();
