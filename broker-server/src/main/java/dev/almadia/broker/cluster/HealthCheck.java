@@ -22,6 +22,7 @@ import dev.almadia.broker.metadata.core.topics.RestoreAdvice;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.routing.core.Router;
+import dev.almadia.internal.v1.Obstacle;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.internal.v1.SegmentReport;
 import dev.almadia.raft.link.DiskReport;
@@ -76,7 +77,8 @@ final class HealthCheck {
   GetClusterHealthResponse run(Map<Integer, BrokerReading> readings) {
     RepairHints.joined(reports.refusals())
         .forEach((broker, obstacle) -> findings.add(Obstacles.finding(broker, obstacle)));
-    if (!reports.refusals().containsKey(context.brokerId())) {
+    Obstacle own = reports.refusals().get(context.brokerId());
+    if (own == null || own.getCode().equals(Obstacles.ACCESS_OUTDATED)) {
       // One that is not in the cluster yet knows nothing of the others.
       checkMetadata();
       checkBrokers();

@@ -44,7 +44,9 @@ import org.jspecify.annotations.Nullable;
  * both.
  *
  * <p>During a replay the metadata may show keys and bindings that were removed later. Only the
- * {@code admins} setting counts then, and other callers are told to retry.
+ * {@code admins} setting counts then, and other callers are told to retry. The same holds while the
+ * permissions may be outdated, but only {@link #verifyCaller} refuses then. A check of a permission
+ * keeps its answer, so that no running call gets a final refusal or a shortened list.
  */
 public final class AccessControl {
   /**
@@ -63,12 +65,14 @@ public final class AccessControl {
    * The changing inputs.
    *
    * @param mode the effective mode, which is known before the metadata are replayed
+   * @param isOutdated whether this broker may have missed a change of access for too long
    * @param acceptedCas names the CAs that this broker trusts
    */
   public record State(
       Supplier<MetadataImage> image,
       Supplier<SecurityMode> mode,
       BooleanSupplier isReplayed,
+      BooleanSupplier isOutdated,
       Supplier<String> acceptedCas) {}
 
   private final int brokerId;
@@ -238,7 +242,8 @@ public final class AccessControl {
   /**
    * The rights of a call that is about to be checked for the first time.
    *
-   * @param check repeats that check; it runs only after a change of rights, or an expiry
+   * @param check repeats that check; it runs only after a change of rights or an expiry, and while
+   *     the rights are outdated
    */
   public CallRights follow(Caller caller, CallRights check) {
     return new CallRights() {
@@ -251,6 +256,7 @@ public final class AccessControl {
         if (!verdict.isRefused()
             && isEnforced()
             && (revision != checkedRevision
+                || isOutdated()
                 || (caller.expireTimeMs() != Caller.NEVER && !isValid(caller)))) {
           checkedRevision = revision;
           verdict = check.check();
@@ -313,9 +319,22 @@ public final class AccessControl {
 
   /**
    * Verifies that a connection uses TLS and that the result of {@link #identify} is a valid
-   * principal.
+   * principal, whose rights this broker knows.
    */
   public Decision<Ok> verifyCaller(Decision<Caller> identity, boolean isEncrypted) {
+    Decision<Ok> verdict = verifyCredentials(identity, isEncrypted);
+    return !verdict.isRefused() && isOutdated() && !needsNoMetadata(identity.value())
+        ? Decision.refuse(AccessRefusals.outdated(brokerId))
+        : verdict;
+  }
+
+  /** An API key or a password comes from the metadata, even if the setting names its principal. */
+  private boolean needsNoMetadata(Caller caller) {
+    return caller.kind() != Caller.Kind.API_KEY && isUnrestricted(caller);
+  }
+
+  /** As {@link #verifyCaller}, but outdated rights count. Only for what must show that fault. */
+  public Decision<Ok> verifyCredentials(Decision<Caller> identity, boolean isEncrypted) {
     if (!isEncrypted) {
       return Decision.refuse(AccessRefusals.tlsRequired());
     }
@@ -415,6 +434,11 @@ public final class AccessControl {
   /** Whether the local rights can be trusted. */
   public boolean isReplayed() {
     return state.isReplayed().getAsBoolean();
+  }
+
+  /** Whether this broker refuses clients, because it may have missed a change of access. */
+  public boolean isOutdated() {
+    return state.isOutdated().getAsBoolean();
   }
 
   private AccessImage rights() {

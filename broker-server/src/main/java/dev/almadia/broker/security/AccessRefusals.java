@@ -87,6 +87,21 @@ public final class AccessRefusals {
         "not_a_broker");
   }
 
+  /** It has the reason of a starting broker, on which released clients use another one. */
+  static BrokerError outdated(int brokerId) {
+    return BrokerError.of(
+            ErrorReason.ERROR_REASON_BROKER_STARTING,
+            "Broker "
+                + brokerId
+                + " has lost contact with the cluster, and its permissions may be outdated; use"
+                + " another broker, and see 'almadia explain ACCESS_OUTDATED'",
+            "broker_id",
+            brokerId,
+            "cause",
+            "access_outdated")
+        .retryAfter(Errors.RETRY_AFTER_MS);
+  }
+
   static BrokerError starting(int brokerId) {
     return BrokerError.of(
             ErrorReason.ERROR_REASON_BROKER_STARTING,

@@ -127,7 +127,8 @@ final class MembershipLoop implements AutoCloseable {
                 broker::isStopping,
                 disk::checkWrite,
                 unsupported::metadataProblem,
-                this::metadataState));
+                this::metadataState,
+                broker.accessWatch()::obstacle));
   }
 
   /**
@@ -214,6 +215,7 @@ final class MembershipLoop implements AutoCloseable {
             broker.node().allowSleep();
           }
 
+          broker.accessWatch().turn();
           joining.turn(member.isRegistered(), followsMetadataLeader());
           startRaftWhenAdmitted(joining);
           member.turn();
@@ -371,7 +373,10 @@ final class MembershipLoop implements AutoCloseable {
   boolean isDrained() {
     BrokerImage known = broker.image().brokers().get(config.brokerId());
     boolean needsUpgrade = unsupported.metadataProblem() != null;
-    return (needsUpgrade || (known != null && !known.isActive())) && !broker.isShuttingDown();
+    // Kafka's clients must use a partition's leader, so they can only follow the leadership.
+    boolean lacksAccess = partitions.isCaughtUp() && broker.accessWatch().isBehind();
+    return (needsUpgrade || lacksAccess || (known != null && !known.isActive()))
+        && !broker.isShuttingDown();
   }
 
   boolean isRaftStarted() {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.server;
 
 import dev.almadia.broker.cluster.core.DiskJudge;
+import dev.almadia.broker.cluster.membership.AccessNews;
 import dev.almadia.broker.cluster.membership.BrokerClocks;
 import dev.almadia.broker.cluster.membership.PeerDirectory;
 import dev.almadia.broker.cluster.membership.PeerDiskPositions;
@@ -82,7 +83,7 @@ final class PeerConnections implements AutoCloseable {
     forwarder = new Forwarder(self, platform.ticker(), channels::channelTo);
     disks = new PeerDiskPositions(self, identity, base.store(), newRunId(), platform.noteThread());
     exchange = new PeerExchange(clocks, disks, forwarder, platform.ticker(), this::recheckLinks);
-    relay = new InboxRelay(channels, failureDetector, disks, diskReports);
+    relay = new InboxRelay(channels, failureDetector, disks, diskReports, this::noteAccess);
     rules =
         new HelloRules(
             new HelloRules.Self(self, identity.incarnation(), this::clusterId),
@@ -119,6 +120,15 @@ final class PeerConnections implements AutoCloseable {
 
   private boolean isConnected(int brokerId) {
     return links.isConnected(brokerId);
+  }
+
+  /** A peer counts as heard only while all links are up, because it tells no revision otherwise. */
+  private void noteAccess(int brokerId, PeerBatch batch) {
+    AccessNews news = exchange.access();
+    news.learn(batch.accessRevision());
+    if (!news.hasHeard() && links.isConnected(brokerId)) {
+      news.heard();
+    }
   }
 
   private String clusterId() {
@@ -216,12 +226,16 @@ final class PeerConnections implements AutoCloseable {
     return isHeard(brokerId) ? diskReports.get(brokerId) : null;
   }
 
-  /** Sends a report on this broker's disk to the connected peers. A lost one is not resent. */
+  /**
+   * Sends a report on this broker's disk, and the {@link AccessNews}, to the connected peers. A
+   * lost one is not resent.
+   */
   void send(DiskReport report) {
     PeerLinks out = raftLinks();
+    PeerBatch batch = PeerBatch.EMPTY.with(report).withAccessRevision(exchange.access().revision());
     for (int brokerId : images.get().brokers().keySet()) {
       if (links.isConnected(brokerId)) {
-        boolean unused = out.send(brokerId, Lane.CONTROL, PeerBatch.EMPTY.with(report));
+        boolean unused = out.send(brokerId, Lane.CONTROL, batch);
       }
     }
   }
@@ -264,6 +278,10 @@ final class PeerConnections implements AutoCloseable {
     channels.close();
   }
 
+  private interface BatchListener {
+    void received(int fromBroker, PeerBatch batch);
+  }
+
   /**
    * Passes incoming messages to Raft. It exists because links and Raft each need the other at
    * construction. Messages before {@link #bind} are dropped, which Raft tolerates.
@@ -274,6 +292,7 @@ final class PeerConnections implements AutoCloseable {
     private final PeerDiskPositions disks;
 
     private final Map<Integer, DiskReport> diskReports;
+    private final BatchListener accessNews;
 
     // Set once, before the ports open.
     private volatile @Nullable RaftNode target;
@@ -282,7 +301,9 @@ final class PeerConnections implements AutoCloseable {
         PeerChannels channels,
         PeerFailureDetector failureDetector,
         PeerDiskPositions disks,
-        Map<Integer, DiskReport> diskReports) {
+        Map<Integer, DiskReport> diskReports,
+        BatchListener accessNews) {
+      this.accessNews = accessNews;
       this.disks = disks;
       this.diskReports = diskReports;
       this.channels = channels;
@@ -296,6 +317,7 @@ final class PeerConnections implements AutoCloseable {
     @Override
     public void receive(int fromBroker, PeerBatch batch) {
       failureDetector.heard(fromBroker);
+      accessNews.received(fromBroker, batch);
       // Before Raft counts the batch's votes and acknowledgements.
       disks.heard(fromBroker, batch.synced());
       if (batch.disk() != null) {

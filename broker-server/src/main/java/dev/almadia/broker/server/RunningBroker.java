@@ -7,6 +7,7 @@ import dev.almadia.broker.cluster.HeardEnds;
 import dev.almadia.broker.cluster.MetadataShares;
 import dev.almadia.broker.cluster.StateTransfers;
 import dev.almadia.broker.cluster.WaitingBrokers;
+import dev.almadia.broker.cluster.membership.AccessWatch;
 import dev.almadia.broker.cluster.membership.BrokerClocks;
 import dev.almadia.broker.cluster.membership.LeaderHandover;
 import dev.almadia.broker.cluster.membership.LoneReplicas;
@@ -126,6 +127,7 @@ public final class RunningBroker implements ControlContext {
   private final MembershipLoop membership;
   private final Readiness readiness;
   private final SecurityState securityState;
+  private final AccessWatch accessWatch;
   private final Authenticator authenticator;
   private final AuditLog audit;
   private final Quotas quotas;
@@ -219,6 +221,7 @@ public final class RunningBroker implements ControlContext {
     RepairNote repairs = new RepairNote(identity);
     manager = new PartitionManager(this, partitions, coordinatorMachines, leaders, repairs);
     securityState = new SecurityState(config, identity, platform.tls(), this::replayedImage);
+    accessWatch = new AccessWatch(this, securityState, peers.exchange().access());
     SecurityRuntime runtime =
         new SecurityRuntime(this::wallMillis, this::nanoTime, platform.timers(), meters);
     authenticator =
@@ -254,8 +257,9 @@ public final class RunningBroker implements ControlContext {
         config.security(),
         new AccessControl.State(
             metadata::image,
-            securityState::mode,
+            accessWatch::mode,
             securityState::isCurrent,
+            accessWatch::isOutdated,
             platform.tls()::acceptedCas),
         authenticator,
         audit);
@@ -496,6 +500,10 @@ public final class RunningBroker implements ControlContext {
 
   SecurityState securityState() {
     return securityState;
+  }
+
+  AccessWatch accessWatch() {
+    return accessWatch;
   }
 
   DiskWatch diskWatch() {

@@ -22,12 +22,17 @@ public final class TestAccess {
   public final AuditLog audit = new AuditLog(time.runtime, audited::add);
   public MetadataImage image = Images.brokers(1);
   public boolean isReplayed = true;
+  public boolean isOutdated;
   public final AccessControl control =
       new AccessControl(
           1,
           SecurityConfig.NONE,
           new AccessControl.State(
-              () -> image, () -> image.access().mode(), () -> isReplayed, () -> "the test CA"),
+              () -> image,
+              () -> image.access().mode(),
+              () -> isReplayed,
+              () -> isOutdated,
+              () -> "the test CA"),
           new Authenticator(
               null,
               () -> image.access(),

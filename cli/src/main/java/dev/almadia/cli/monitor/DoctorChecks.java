@@ -23,17 +23,18 @@ final class DoctorChecks {
 
   /** Where findings of the broker belong; all others to the last check. */
   private static final Map<String, String> CHECK_OF =
-      Map.of(
-          "BROKER_UNREACHABLE", "brokers",
-          "BROKER_STARTING", "brokers",
-          "BROKER_NOT_REGISTERED", "brokers",
-          "METADATA_NO_LEADER", "metadata",
-          "NO_LEADER", "partitions",
-          "UNDER_REPLICATED", "partitions",
-          "REPLICA_DAMAGED", "partitions",
-          "DISK_STALLED", "disks",
-          "DISK_SLOW", "disks",
-          "DISK_LOW", "disks");
+      Map.ofEntries(
+          Map.entry("BROKER_UNREACHABLE", "brokers"),
+          Map.entry("BROKER_STARTING", "brokers"),
+          Map.entry("BROKER_NOT_REGISTERED", "brokers"),
+          Map.entry("ACCESS_OUTDATED", "brokers"),
+          Map.entry("METADATA_NO_LEADER", "metadata"),
+          Map.entry("NO_LEADER", "partitions"),
+          Map.entry("UNDER_REPLICATED", "partitions"),
+          Map.entry("REPLICA_DAMAGED", "partitions"),
+          Map.entry("DISK_STALLED", "disks"),
+          Map.entry("DISK_SLOW", "disks"),
+          Map.entry("DISK_LOW", "disks"));
 
   private static final Set<String> ADVISED = Set.of("TOPIC_MISSING", "MEMORY_NEARLY_FULL");
 

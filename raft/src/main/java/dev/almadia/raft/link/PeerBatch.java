@@ -11,13 +11,15 @@ import org.jspecify.annotations.Nullable;
  * @param newer received messages that this version cannot read; empty when sending
  * @param synced how far the sender's disk was synced
  * @param disk the sender's report on its disk; null in most batches
+ * @param accessRevision the newest permissions that the sender knows of; 0 in most batches
  */
 public record PeerBatch(
     List<GroupMessage> messages,
     List<Leadership> leaderships,
     List<NewerMessage> newer,
     Synced synced,
-    @Nullable DiskReport disk) {
+    @Nullable DiskReport disk,
+    long accessRevision) {
   /** A batch that only shows that its sender is alive. */
   public static final PeerBatch EMPTY = new PeerBatch(List.of(), List.of());
 
@@ -37,7 +39,7 @@ public record PeerBatch(
       List<Leadership> leaderships,
       List<NewerMessage> newer,
       Synced synced) {
-    this(messages, leaderships, newer, synced, null);
+    this(messages, leaderships, newer, synced, null, 0);
   }
 
   public PeerBatch(List<GroupMessage> messages, List<Leadership> leaderships) {
@@ -46,12 +48,17 @@ public record PeerBatch(
 
   /** This batch with the sender's disk position. */
   public PeerBatch with(Synced position) {
-    return new PeerBatch(messages, leaderships, newer, position, disk);
+    return new PeerBatch(messages, leaderships, newer, position, disk, accessRevision);
   }
 
   /** This batch with a report on the sender's disk. */
   public PeerBatch with(DiskReport report) {
-    return new PeerBatch(messages, leaderships, newer, synced, report);
+    return new PeerBatch(messages, leaderships, newer, synced, report, accessRevision);
+  }
+
+  /** This batch with the newest revision of the permissions that the sender knows of. */
+  public PeerBatch withAccessRevision(long revision) {
+    return new PeerBatch(messages, leaderships, newer, synced, disk, revision);
   }
 
   /** Whether the batch has nothing for Raft. */

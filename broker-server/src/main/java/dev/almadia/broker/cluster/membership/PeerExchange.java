@@ -23,9 +23,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Exchanges clock readings and disk positions with peers. Both travel in the hello, before any Raft
- * message. Each Raft frame then carries the disk position. Any thread; the timer thread calls
- * {@link #turn}.
+ * Exchanges clock readings, disk positions and {@link AccessNews} with peers. They travel in the
+ * hello, before any Raft message. Each Raft frame then carries the disk position. Any thread; the
+ * timer thread calls {@link #turn}.
  */
 public final class PeerExchange implements HelloExtension {
   /** Short, because a clock reading is wrong by as much as it is delayed. */
@@ -36,6 +36,7 @@ public final class PeerExchange implements HelloExtension {
   private final Forwarder forwarder;
   private final Deadline.Ticker ticker;
   private final Runnable onPutBack;
+  private final AccessNews access = new AccessNews();
 
   /** By connected peer: the last round of this disk that a turn has sent. Timer thread. */
   private final Map<Integer, Long> toldRounds = new HashMap<>();
@@ -63,11 +64,15 @@ public final class PeerExchange implements HelloExtension {
 
   @Override
   public void addTo(PeerHello.Builder hello) {
-    hello.setClockMs(clocks.machineMillis()).setDiskRuns(disks.runs());
+    hello
+        .setClockMs(clocks.machineMillis())
+        .setDiskRuns(disks.runs())
+        .setAccessRevision(access.revision());
   }
 
   @Override
   public void met(PeerHello hello) {
+    access.learn(hello.getAccessRevision());
 
     if (hello.getDiskRuns().getRunsCount() > 0) {
 
@@ -103,6 +108,11 @@ public final class PeerExchange implements HelloExtension {
       // Peers without the later position may already have accepted this broker.
       onPutBack.run();
     }
+  }
+
+  /** What the brokers have told each other about permissions. */
+  public AccessNews access() {
+    return access;
   }
 
   /** Refuses if a peer has reported that this broker's disk was rolled back. */

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether this broker may serve clients. It must be a member, have replayed its metadata
- * and understand it, and be neither stopping nor decommissioned. Any thread.
+ * and understand it, have current permissions, and be neither stopping nor decommissioned. Any
+ * thread.
  */
 public final class Readiness {
   private static final String PRODUCER_METHODS = "almadia.v1.ProducerService/";
@@ -45,6 +46,7 @@ public final class Readiness {
    * @param checkDisk refused while the disk is full
    * @param newerMetadata why the metadata needs a newer version; null if it does not
    * @param metadata the state of the local metadata replica
+   * @param outdatedAccess why the permissions may be outdated; null if they are current
    */
   public record Parts(
       Supplier<MetadataImage> image,
@@ -54,17 +56,24 @@ public final class Readiness {
       BooleanSupplier isStopping,
       Supplier<Decision<Ok>> checkDisk,
       Supplier<@Nullable String> newerMetadata,
-      Supplier<Obstacles.Metadata> metadata) {}
+      Supplier<Obstacles.Metadata> metadata,
+      Supplier<@Nullable Obstacle> outdatedAccess) {}
 
   /** Checks whether this broker may serve clients now. */
   public Decision<Ok> check() {
+    Decision<Ok> member = checkMember();
+    Obstacle outdated = member.isRefused() ? null : parts.outdatedAccess().get();
+    return outdated == null ? member : Decision.refuse(starting(outdated));
+  }
+
+  private Decision<Ok> checkMember() {
     if (parts.isStopping().getAsBoolean()) {
       return Decision.refuse(Errors.stopping(self));
     }
     if (isGivenUp()) {
       return Decision.refuse(ClusterErrors.brokerDecommissioned(self));
     }
-    Obstacle obstacle = obstacle();
+    Obstacle obstacle = memberObstacle();
     return obstacle == null ? Decision.ok() : Decision.refuse(starting(obstacle));
   }
 
@@ -73,6 +82,11 @@ public final class Readiness {
     if (parts.isStopping().getAsBoolean()) {
       return null;
     }
+    Obstacle member = memberObstacle();
+    return member == null ? parts.outdatedAccess().get() : member;
+  }
+
+  private @Nullable Obstacle memberObstacle() {
     if (isGivenUp()) {
       return Obstacles.ofRefusal(self, ClusterErrors.brokerDecommissioned(self));
     }
@@ -95,9 +109,13 @@ public final class Readiness {
         : Obstacles.ofMetadata(self, metadata);
   }
 
-  /** Checks whether a method of the public API may be called now. */
+  /**
+   * Checks whether a method of the public API may be called now. Outdated permissions are left to
+   * the access gate, which still admits the {@code admins} setting and the calls of brokers that
+   * know better.
+   */
   public Decision<Ok> checkMethod(String method) {
-    Decision<Ok> serving = check();
+    Decision<Ok> serving = checkMember();
     if (serving.isRefused()) {
       boolean isStarting = serving.error().reason() == ErrorReason.ERROR_REASON_BROKER_STARTING;
       return isStarting && method.startsWith(CLUSTER_METHODS) ? Decision.ok() : serving;

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * Checks a client's stream for as long as it is open. Any thread.
  *
  * <p>Each request message is checked on arrival. The first one names what the stream reads or
- * writes. It is checked again after each change of rights and when the credentials expire, before
- * the next message passes in either direction.
+ * writes. It is checked again after each change of rights, when the credentials expire and when the
+ * rights are outdated, before the next message passes in either direction.
  *
  * <p>A refused stream sends no more records. If the client streams too, the handler gets a
  * half-close first: a producer receives the acks of its appended batches, and a member leaves its
@@ -148,6 +148,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
             && !isClosed
             && !permit.access().isOff()
             && (checkedRevision != permit.access().revision()
+                || permit.access().isOutdated()
                 || broker.wallMillis() >= recheckAtMs
                 || (plainUntil != null && plainUntil.isExpired()));
     if (isDue) {

@@ -50,7 +50,10 @@ public record HttpSecurity(
             .thenApply(identity -> identity.isRefused() ? Caller.ANONYMOUS : identity.value());
   }
 
-  /** A scraper on the same machine may send its token without TLS. */
+  /**
+   * A scraper on the same machine may send its token without TLS. Outdated permissions still count
+   * here, so that monitoring keeps a broker that is cut off.
+   */
   CompletableFuture<?> admitScrape(Exchange exchange) {
     if (metricsOpen || access.isOff()) {
       return ADMITTED;
@@ -66,7 +69,7 @@ public record HttpSecurity(
               Caller caller = identity.isRefused() ? Caller.ANONYMOUS : identity.value();
               var verdict =
                   access
-                      .verifyCaller(identity, isPrivate)
+                      .verifyCredentials(identity, isPrivate)
                       .then(
                           ok -> access.verify(caller, Permission.PERMISSION_CLUSTER_DESCRIBE, ""));
               access.enforce(verdict, caller, origin).require();

@@ -57,6 +57,7 @@ public final class PeerFrameCodec {
   public static List<PeerFrame> encode(PeerBatch batch) {
     List<PeerFrame> frames = new ArrayList<>(1);
     FrameBuilder frame = new FrameBuilder(batch.synced());
+    frame.header.setAccessRevision(batch.accessRevision());
     if (batch.disk() != null) {
       frame.header.setDisk(DiskReportCodec.encode(batch.disk()));
     }
@@ -243,7 +244,8 @@ public final class PeerFrameCodec {
               .toList();
       PeerBatch.Synced synced = new PeerBatch.Synced(header.getRunId(), header.getSyncedRound());
       DiskReport disk = header.hasDisk() ? DiskReportCodec.decode(header.getDisk()) : null;
-      return new Decoded.Sound(new PeerBatch(messages, leaderships, newer, synced, disk));
+      return new Decoded.Sound(
+          new PeerBatch(messages, leaderships, newer, synced, disk, header.getAccessRevision()));
     }
 
     /** Returns what is wrong with it; null if it is as it was sent. */

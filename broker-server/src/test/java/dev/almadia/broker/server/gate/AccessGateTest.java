@@ -145,6 +145,34 @@ class AccessGateTest {
   }
 
   @Test
+  void anOutdatedBrokerServesOnlyItsAdminsSettingAndBrokersThatKnowMore() {
+    access.change(ENFORCE);
+    long known = access.control.revision();
+    access.isOutdated = true;
+
+    assertThat(fetch(ANN).end).isEqualTo("BROKER_STARTING");
+    assertThat(fetch(ADMIN).end).isEmpty();
+    assertThat(forwarded(BROKER, ForwardedCallers.encode(ANN, known, false)).end)
+        .isEqualTo("BROKER_STARTING");
+    assertThat(forwarded(BROKER, ForwardedCallers.encode(ANN, known + 1, false)).end).isEmpty();
+    assertThat(access.audited).isEmpty();
+
+    access.isOutdated = false;
+    assertThat(fetch(ANN).end).isEmpty();
+  }
+
+  @Test
+  void anOutdatedBrokerEndsOpenStreamsAndWaitingCalls() {
+    access.change(ENFORCE);
+    List<Wire<?, ?>> open = List.of(subscribe(ANN), fetch(ANN));
+
+    access.isOutdated = true;
+    access.time.advance(1_000);
+
+    assertThat(open).allMatch(call -> call.end.equals("BROKER_STARTING"));
+  }
+
+  @Test
   void aRefusedCertificateIsNoAdministratorInAnyMode() {
     access.change("refuse_fingerprints: '" + ADMIN.credentialId() + "'");
     assertThat(fetch(ADMIN).handled).startsWith("start ");

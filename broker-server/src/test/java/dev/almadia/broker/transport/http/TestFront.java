@@ -145,7 +145,9 @@ final class TestFront implements Closeable {
 
   private HttpSecurity security(boolean metricsOpen) {
     SecurityRuntime runtime = time.runtime;
-    var state = new AccessControl.State(() -> MetadataImage.EMPTY, mode::get, () -> true, () -> "");
+    var state =
+        new AccessControl.State(
+            () -> MetadataImage.EMPTY, mode::get, () -> true, () -> false, () -> "");
     return new HttpSecurity(
         BrokerTls.NONE,
         new AccessControl(

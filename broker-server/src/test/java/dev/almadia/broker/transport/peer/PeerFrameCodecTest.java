@@ -363,6 +363,14 @@ class PeerFrameCodecTest {
   }
 
   @Test
+  void anAccessRevisionArrivesWithTheDiskPosition() {
+    PeerBatch batch = PeerBatch.EMPTY.withAccessRevision(42).with(new PeerBatch.Synced(1, 2));
+    assertThat(batch.accessRevision()).isEqualTo(42);
+    assertThat(PeerFrameCodec.decode(FROM, TO, PeerFrameCodec.encode(batch).get(0)))
+        .isEqualTo(new PeerFrameCodec.Decoded.Sound(batch));
+  }
+
+  @Test
   void eachFrameOfASplitBatchCarriesTheSendersDiskPosition() {
     PeerBatch.Synced synced = new PeerBatch.Synced(-7, 4711);
     List<Leadership> many =

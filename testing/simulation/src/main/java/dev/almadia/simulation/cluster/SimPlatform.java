@@ -278,7 +278,9 @@ final class SimPlatform implements Platform {
     if (own.rules().check(hello).isRefused()) {
       return false;
     }
-    own.rules().met(hello);
+    // News of permissions must not cross a cut.
+    boolean arrives = ground.world().network().isOpen(other, own.self());
+    own.rules().met(arrives ? hello : hello.toBuilder().clearAccessRevision().build());
     return true;
   }
 

@@ -22,6 +22,9 @@ public final class Obstacles {
   /** The way out of a state that ends by itself. */
   public static final String WAIT = "wait";
 
+  /** The code of a broker that refuses clients because of its permissions. It has its metadata. */
+  public static final String ACCESS_OUTDATED = "ACCESS_OUTDATED";
+
   private static final String STARTING = "BROKER_STARTING";
   private static final String DISK_MISSING = "DISK_MISSING";
 
@@ -159,6 +162,26 @@ public final class Obstacles {
         brokerId,
         "cannot serve clients: " + why,
         "install that version on broker " + brokerId);
+  }
+
+  /** The broker has heard of a change of access, and has not received it in time. */
+  public static Obstacle ofMissedAccess(int brokerId) {
+    return of(
+        ACCESS_OUTDATED,
+        brokerId,
+        "refuses clients, because it lacks a change of permissions that other brokers have",
+        "make sure that the metadata has a leader, and that this leader and broker "
+            + brokerId
+            + " reach each other's internal ports");
+  }
+
+  /** The broker hears none of the others, which may have changed access. */
+  public static Obstacle ofIsolation(int brokerId, List<Integer> others) {
+    return of(
+        ACCESS_OUTDATED,
+        brokerId,
+        "refuses clients, because it has heard no other broker for a minute, and permissions may have changed",
+        noLeaderHint(others));
   }
 
   /** A broker up to 0.3.0 gives only this text, which begins with its name. */
