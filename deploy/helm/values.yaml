@@ -111,6 +111,7 @@ storage:
   annotations: {}
 
 # The heap gets two fifths of the memory limit, at most 3 GiB. There is no CPU limit, because throttling delays heartbeats.
+# These values give a heap of 1 GiB. values-production.yaml has those for 3 GiB.
 resources:
   requests:
     cpu: "1"
