@@ -18,6 +18,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -28,11 +30,14 @@ import org.apache.kafka.common.requests.ApiError;
 
 /** Steps that the admin handlers share. */
 public final class AdminRequests {
+  /** An event loop runs queued tasks for up to a second before it polls its sockets again. */
+  private static final int PARTS_PER_TURN = 16;
+
   private AdminRequests() {}
 
   /**
    * Runs the parts of a request one after the other, so a large request has one call under way.
-   * Each part fails alone.
+   * Each part fails alone. The loop's other connections are served in between.
    */
   public static <P, R> CompletableFuture<List<R>> eachPart(
       RequestContext context,
@@ -41,9 +46,15 @@ public final class AdminRequests {
       BiFunction<P, ApiError, R> refuse) {
     List<R> results = new ArrayList<>();
     CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+    Executor afterPoll =
+        task -> {
+          var unused = context.executor().schedule(task, 0, TimeUnit.MILLISECONDS);
+        };
+    int count = 0;
     for (P part : parts) {
+      Executor executor = ++count % PARTS_PER_TURN == 0 ? afterPoll : context.executor();
       last =
-          last.thenComposeAsync(previous -> run.apply(part), context.executor())
+          last.thenComposeAsync(previous -> run.apply(part), executor)
               .handle(
                   (result, thrown) ->
                       results.add(thrown == null ? result : refuse.apply(part, errorOf(thrown))));

@@ -23,6 +23,7 @@ import dev.almadia.v1.UpdateTopicResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -199,9 +200,12 @@ final class TopicHandlers {
       throw new InvalidRequestException(
           "With a replica assignment, partitions and replication factor must be -1.");
     }
-    for (int partition = 0; partition < wanted.assignments().size(); partition++) {
-      CreatableReplicaAssignment replicas = wanted.assignments().find(partition);
-      if (replicas == null) {
+    // The parser's collections cannot be searched.
+    List<CreatableReplicaAssignment> sorted = new ArrayList<>(wanted.assignments());
+    sorted.sort(Comparator.comparingInt(CreatableReplicaAssignment::partitionIndex));
+    for (int partition = 0; partition < sorted.size(); partition++) {
+      CreatableReplicaAssignment replicas = sorted.get(partition);
+      if (replicas.partitionIndex() != partition) {
         throw new InvalidReplicaAssignmentException(
             "Partitions must be numbered consecutively from 0.");
       }

@@ -20,7 +20,6 @@ import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
-import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
@@ -38,6 +37,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,14 +65,16 @@ final class RequestParser extends ByteBufferAccessor {
   /** So few keys are harmless, and most requests have no more. */
   private static final int KEYS_WITHOUT_STAND_IN = 64;
 
-  /** The APIs whose requests have keyed collections. Each needs its keys restored. */
+  /**
+   * The APIs whose requests have keyed collections, except for {@link CreateTopicsReader}'s. Each
+   * needs its keys restored.
+   */
   private static final Set<ApiKeys> KEYED =
       EnumSet.of(
           ApiKeys.PRODUCE,
           ApiKeys.OFFSET_FOR_LEADER_EPOCH,
           ApiKeys.JOIN_GROUP,
           ApiKeys.OFFSET_DELETE,
-          ApiKeys.CREATE_TOPICS,
           ApiKeys.CREATE_PARTITIONS,
           ApiKeys.ALTER_CONFIGS,
           ApiKeys.INCREMENTAL_ALTER_CONFIGS,
@@ -186,8 +188,11 @@ final class RequestParser extends ByteBufferAccessor {
   /** Null if it is oversized. Only records stay in the frame; all other fields are copied. */
   private @Nullable AbstractRequest readBody(ApiKeys api, short version, boolean isLarge) {
     try {
-      return isLarge && api != ApiKeys.PRODUCE
-          ? null
+      if (isLarge && api != ApiKeys.PRODUCE) {
+        return null;
+      }
+      return api == ApiKeys.CREATE_TOPICS
+          ? new CreateTopicsRequest(new CreateTopicsReader(this, version).read(), version)
           : AbstractRequest.parseRequest(api, version, this).request;
     } catch (Refusal tooManyFields) {
       if (api == ApiKeys.PRODUCE) {
@@ -210,11 +215,6 @@ final class RequestParser extends ByteBufferAccessor {
       join.protocols().forEach(one -> one.setName(real(one.name())));
     } else if (request instanceof OffsetDeleteRequestData delete) {
       delete.topics().forEach(one -> one.setName(real(one.name())));
-    } else if (request instanceof CreateTopicsRequestData create) {
-      for (var topic : create.topics()) {
-        topic.setName(real(topic.name()));
-        topic.configs().forEach(one -> one.setName(real(one.name())).setValue(real(one.value())));
-      }
     } else if (request instanceof CreatePartitionsRequestData grow) {
       grow.topics().forEach(one -> one.setName(real(one.name())));
     } else if (request instanceof AlterConfigsRequestData replace) {

@@ -20,6 +20,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -188,6 +189,48 @@ class CollidingKeysTest {
     KeyedRows.fillByName(request.topics(), topics, CreatableTopic::name, CreatableTopic::setName);
 
     assertThat(column(call(request, 7), "topics", "name")).isEqualTo(NAMES);
+  }
+
+  /** Old versions write partition numbers and the lengths of arrays in the same form. */
+  @ParameterizedTest
+  @ValueSource(ints = {4, 7})
+  void createTopicsRefusesCollidingPartitionNumbers(int version) throws IOException {
+    // Sized for this many rows, a collection has one slot for these numbers.
+    int count = 20_000;
+    Struct response =
+        call(assigned(IntStream.range(0, count).map(i -> i * (2 * count + 1))), version);
+
+    assertThat(column(response, "topics", "error_code"))
+        .containsExactly(Errors.INVALID_REPLICA_ASSIGNMENT.code());
+  }
+
+  @Test
+  void createTopicsTakesAssignmentsInAnyOrder() throws IOException {
+    Struct response = call(assigned(IntStream.of(2, 0, 1)), 7);
+
+    assertThat(column(response, "topics", "num_partitions")).containsExactly(3);
+  }
+
+  private static CreateTopicsRequestData assigned(IntStream partitions) {
+    var topic =
+        new CreatableTopic()
+            .setName("assigned")
+            .setNumPartitions(-1)
+            .setReplicationFactor((short) -1);
+    KeyedRows.fillByNumber(
+        topic.assignments(),
+        partitions
+            .mapToObj(
+                number ->
+                    new CreatableReplicaAssignment()
+                        .setPartitionIndex(number)
+                        .setBrokerIds(List.of(1)))
+            .toList(),
+        CreatableReplicaAssignment::partitionIndex,
+        CreatableReplicaAssignment::setPartitionIndex);
+    var request = new CreateTopicsRequestData().setValidateOnly(true);
+    request.topics().add(topic);
+    return request;
   }
 
   @Test
