@@ -34,6 +34,11 @@ final class QuotaCharge implements Charge {
   }
 
   @Override
+  public int readBytesMax() {
+    return (int) Math.min(Integer.MAX_VALUE, usage.readBytesMax());
+  }
+
+  @Override
   public void onRequest(int bytes) {
     usage.requests.charge(1);
     if (api == ApiKeys.PRODUCE) {

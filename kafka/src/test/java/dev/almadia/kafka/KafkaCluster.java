@@ -6,6 +6,13 @@ import static dev.almadia.broker.Waits.HANG_MS;
 import dev.almadia.broker.server.FreePorts;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.kafka.api.TopicIds;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,6 +101,27 @@ public final class KafkaCluster implements AutoCloseable {
       admin = Admin.create(clientConfig());
     }
     return admin;
+  }
+
+  /** A TLS connection to a secured broker, without credentials. */
+  public RawClient encrypted(int id) throws IOException {
+    var tls =
+        (JdkSslContext)
+            SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .trustManager(brokers().certsOf(id).resolve("ca.crt").toFile())
+                .build();
+    return new RawClient(tls.context().getSocketFactory().createSocket("127.0.0.1", port(id)));
+  }
+
+  /** A gRPC channel to a secured broker that sends this token. */
+  public Channel channel(int id, String token) {
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + token);
+    return ClientInterceptors.intercept(
+        brokers().channel(id, brokers().certificates().anonymous()),
+        MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   @Override

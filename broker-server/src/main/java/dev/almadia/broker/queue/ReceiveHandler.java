@@ -20,6 +20,7 @@ import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.MemoryGate;
+import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.internal.v1.CallLaneRequest;
 import dev.almadia.internal.v1.CallLaneResponse;
 import dev.almadia.v1.ErrorReason;
@@ -174,7 +175,8 @@ final class ReceiveHandler {
               .setMaxRecords(Math.max(1, request.getMaxRecords()))
               .setMaxBytes(
                   Math.min(
-                      bytesMax, request.getMaxBytes() == 0 ? BYTES_DEFAULT : request.getMaxBytes()))
+                      Math.min(bytesMax, QuotaGate.readBytesMax(call.context())),
+                      request.getMaxBytes() == 0 ? BYTES_DEFAULT : request.getMaxBytes()))
               .build();
       Deadline wanted = broker.deadlineAfter(request.getMaxWaitMs());
       Deadline deadline = call.deadline();

@@ -76,6 +76,9 @@ public interface RequestContext {
   /** Completes when the response has left the broker or was dropped. It never fails. */
   CompletionStage<?> finished();
 
+  /** Lowers the size of a fetch to what the caller's quota allows at once; at least 1. */
+  int withinReadQuota(int wantedBytes);
+
   /** Counts the response until it has left. A handler may reserve bytes in it before it reads. */
   FairShares.Holding responseMemory();
 }

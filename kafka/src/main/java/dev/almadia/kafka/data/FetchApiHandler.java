@@ -97,7 +97,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
               .setMinBytes(request.minBytes())
               .setReadCommitted(isCommitted)
               .setRack(cluster.isProxy() ? "" : request.rackId())
-              .setMaxBytes(Math.max(1, request.maxBytes()))
+              .setMaxBytes(context.withinReadQuota(request.maxBytes()))
               .setMaxWaitMs(Math.max(0, Math.min(request.maxWaitMs(), WAIT_MS_MAX)));
       Map<FetchSession.TopicKey, RequestedTopic> topics = new HashMap<>();
       session

@@ -280,7 +280,8 @@ final class ShareHandlers {
               .setGroup(session.group())
               .setWorker(context.clientId())
               .setMaxRecords(Math.min(records, ShareSettlements.RECORDS_OF_CALL_MAX))
-              .setMaxBytes(Math.max(1, Math.min(request.maxBytes(), account.floorBytes())))
+              .setMaxBytes(
+                  context.withinReadQuota(Math.min(request.maxBytes(), account.floorBytes())))
               .build();
       List<Source> sources = new ArrayList<>();
       session

@@ -11,6 +11,11 @@ public interface Charge {
     return 0;
   }
 
+  /** The most bytes of records that a fetch may ask for. */
+  default int readBytesMax() {
+    return Integer.MAX_VALUE;
+  }
+
   default void onRequest(int bytes) {}
 
   default void onResponse(int bytes) {}

@@ -156,6 +156,11 @@ final class Exchange implements RequestContext {
     return responseMemory;
   }
 
+  @Override
+  public int withinReadQuota(int wantedBytes) {
+    return Math.max(1, Math.min(wantedBytes, charge.readBytesMax()));
+  }
+
   long ageNanos() {
     return System.nanoTime() - startNanos;
   }

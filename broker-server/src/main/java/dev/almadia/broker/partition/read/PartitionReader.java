@@ -23,6 +23,7 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.GrpcServers;
+import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.PartitionPoll;
 import dev.almadia.raft.core.Role;
@@ -333,11 +334,16 @@ public final class PartitionReader {
       return spec.toBuilder()
           .setPosition(position)
           .setMaxRecords(limits.recordsMax())
-          .setMaxBytes(bytesMax)
+          .setMaxBytes(withinQuota(bytesMax))
           .setMaxWaitMs((int) waitMs)
           .clearConsistency()
           .clearMaxStalenessMs()
           .build();
+    }
+
+    /** Only the client's broker knows its quota. The value 0 stands for the default. */
+    private long withinQuota(long bytes) {
+      return Math.min(bytes == 0 ? BYTES_DEFAULT : bytes, QuotaGate.readBytesMax(call.context()));
     }
 
     private CompletableFuture<OpaqueFetchResponse> forwardAlone(int brokerId) {
@@ -405,7 +411,7 @@ public final class PartitionReader {
     Scan.Range range(long raftGroupId, long offset) {
       long sendBytes =
           call.clientBytesMax() > 0 ? call.clientBytesMax() : GrpcServers.SEND_BYTES_MAX;
-      long bytes = limits.bytesMax() == 0 ? BYTES_DEFAULT : limits.bytesMax();
+      long bytes = withinQuota(limits.bytesMax());
       return new Scan.Range(
           offset,
           cursor.indexOf(raftGroupId, offset),

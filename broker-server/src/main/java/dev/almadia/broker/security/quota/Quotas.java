@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.security.quota;
 
+import com.google.common.math.LongMath;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
@@ -31,6 +32,9 @@ public final class Quotas {
 
   /** A proxy's connection may carry any number of principals. It counts for this many. */
   private static final int CONNECTION_PRINCIPALS_MAX = 100;
+
+  /** All reads of a principal wait until a response is paid for. Kafka has the same bound. */
+  private static final long READ_SECONDS_MAX = 10;
 
   private final Function<String, @Nullable PrincipalQuota> quotaOf;
   private final SecurityRuntime runtime;
@@ -134,6 +138,15 @@ public final class Quotas {
       return Math.min(
           bytes == 0 ? Long.MAX_VALUE : bytes / Math.max(1, bytesEach),
           messages == 0 ? Long.MAX_VALUE : messages);
+    }
+
+    /**
+     * The most that one read may ask for; Long.MAX_VALUE without a limit. A read still returns its
+     * first batch or record, however large that is.
+     */
+    public long readBytesMax() {
+      long rate = account.out.rate();
+      return rate == 0 ? Long.MAX_VALUE : LongMath.saturatedMultiply(rate, READ_SECONDS_MAX);
     }
 
     /** Refuses with THROTTLED if the call would wait longer than it can. */

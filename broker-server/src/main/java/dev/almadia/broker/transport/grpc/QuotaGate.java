@@ -98,6 +98,12 @@ public final class QuotaGate implements ServerInterceptor {
     return () -> usage == null || usage.out.mayProceed(retry);
   }
 
+  /** The most that one read of a call may ask for; Long.MAX_VALUE without a quota. */
+  public static long readBytesMax(Context call) {
+    Quotas.Usage usage = usageOf(call);
+    return usage == null ? Long.MAX_VALUE : usage.readBytesMax();
+  }
+
   /** Whether a method's requests count against the rate of writes. */
   public static boolean isWrite(MethodDescriptor<?, ?> method) {
     return WRITES.contains(method.getFullMethodName());
