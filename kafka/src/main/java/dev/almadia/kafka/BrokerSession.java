@@ -169,6 +169,8 @@ final class BrokerSession implements Session {
   @Override
   public CompletableFuture<Long> endScram(StoredPassword password, boolean isProved) {
     if (isProved) {
+      // A tool may have set the same password with a new salt during the exchange.
+      requireCurrent(password);
       boolean unused = isEncrypted();
       return CompletableFuture.completedFuture(
           adopt(BY_PASSWORD, Decision.accept(Passwords.callerOf(password))));
@@ -189,14 +191,13 @@ final class BrokerSession implements Session {
 
   /** Fails with a retryable error if the exchange may have used an outdated or made-up password. */
   private CompletableFuture<?> checkCurrent(StoredPassword used) {
-    return running
-        .metadataBarrier(null)
-        .thenRun(
-            () -> {
-              if (!password(used.getName(), used.getMechanism()).equals(used)) {
-                throw new BrokerException(Retryable.metadataBehind());
-              }
-            });
+    return running.metadataBarrier(null).thenRun(() -> requireCurrent(used));
+  }
+
+  private void requireCurrent(StoredPassword used) {
+    if (!password(used.getName(), used.getMechanism()).equals(used)) {
+      throw new BrokerException(Retryable.metadataBehind());
+    }
   }
 
   private long adopt(String authorization, Decision<Caller> identity) {

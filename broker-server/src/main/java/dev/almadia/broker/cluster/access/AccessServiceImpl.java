@@ -11,6 +11,7 @@ import dev.almadia.broker.cluster.core.access.Administrators;
 import dev.almadia.broker.cluster.core.access.BindingPlanner;
 import dev.almadia.broker.cluster.core.access.KafkaAccessPlanner;
 import dev.almadia.broker.core.BrokerException;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.Acls;
 import dev.almadia.broker.metadata.core.access.ApiTokens;
@@ -245,24 +246,25 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
         image ->
             context
                 .readPool()
-                .supply(() -> KafkaAccessPlanner.setPassword(image, salted(request), id)),
+                .supply(() -> KafkaAccessPlanner.setPassword(image, salted(image, request), id)),
         done ->
             SetPasswordResponse.newBuilder()
-                .setChanged(done.isChanged())
+                // Released callers take false to mean that the user has no password.
+                .setChanged(
+                    done.isChanged()
+                        || !request.getPassword().isEmpty()
+                        || request.getSaltedCount() > 0)
                 .addAllUnconfirmedBrokerIds(done.unconfirmed())
                 .build());
   }
 
-  private SetPasswordRequest salted(SetPasswordRequest request) {
+  private SetPasswordRequest salted(MetadataImage image, SetPasswordRequest request) {
     SetPasswordRequest.Builder salted = request.toBuilder();
     for (ScramMechanism mechanism :
         request.getPassword().isEmpty() ? List.<ScramMechanism>of() : Passwords.MECHANISMS) {
       salted.addSalted(
-          Passwords.salt(
-              request.getPassword(),
-              mechanism,
-              Passwords.saltOf(context.secureRandom(Passwords.SALT_BYTES)),
-              Passwords.ITERATIONS_MIN));
+          KafkaAccessPlanner.salt(
+              image.access(), request, mechanism, context.secureRandom(Passwords.SALT_BYTES)));
     }
     return salted.build();
   }

@@ -11,11 +11,14 @@ import dev.almadia.broker.metadata.core.access.Passwords;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.ChangeAccess;
+import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.v1.Acl;
 import dev.almadia.v1.ChangeAclsRequest;
 import dev.almadia.v1.SaltedPassword;
+import dev.almadia.v1.ScramMechanism;
 import dev.almadia.v1.SetPasswordRequest;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -37,7 +40,8 @@ public final class KafkaAccessPlanner {
   private KafkaAccessPlanner() {}
 
   /**
-   * Stores salted passwords, and removes others.
+   * Stores salted passwords, and removes others. Connections last as long as their password's id,
+   * so a password that is stored already stays as it is. Only an equal salt shows that.
    *
    * @param id new and random
    */
@@ -67,14 +71,23 @@ public final class KafkaAccessPlanner {
     }
     AccessImage access = image.access();
     ChangeAccess.Builder change = ChangeAccess.newBuilder();
-    request
-        .getSaltedList()
-        .forEach(salted -> change.addPutPasswords(Passwords.store(name, id, salted)));
     request.getRemovedList().stream()
         .distinct()
         .filter(mechanism -> access.password(name, mechanism) != null)
         .forEach(
             mechanism -> change.addRemovePasswordsBuilder().setName(name).setMechanism(mechanism));
+    List<StoredPassword> wanted =
+        request.getSaltedList().stream()
+            .map(one -> Passwords.store(name, id + "-" + one.getMechanismValue(), one))
+            .toList();
+    // Versions before 0.6.0 gave both mechanisms one id, so a kept one could keep the other's
+    // connections open.
+    boolean endsOne =
+        change.getRemovePasswordsCount() > 0
+            || wanted.stream().anyMatch(next -> replacesAnother(access, next));
+    wanted.stream()
+        .filter(next -> endsOne || access.password(name, next.getMechanism()) == null)
+        .forEach(change::addPutPasswords);
     return Features.check(Feature.PASSWORDS, image)
         .then(
             ok ->
@@ -83,6 +96,24 @@ public final class KafkaAccessPlanner {
                     access.apply(0, change.build()).passwordCount() / Passwords.MECHANISMS.size(),
                     AccessRules.ITEMS_MAX))
         .map(ok -> change.build());
+  }
+
+  private static boolean replacesAnother(AccessImage access, StoredPassword next) {
+    StoredPassword stored = access.password(next.getName(), next.getMechanism());
+    return stored != null && !stored.toBuilder().setId(next.getId()).build().equals(next);
+  }
+
+  /**
+   * Salts a password that was sent in the clear. If it is the stored one, it gets the stored salt,
+   * so that {@link #setPassword} recognizes it. Takes milliseconds of a processor.
+   */
+  public static SaltedPassword salt(
+      AccessImage access, SetPasswordRequest request, ScramMechanism mechanism, byte[] random) {
+    String password = request.getPassword();
+    StoredPassword stored = access.password(request.getName(), mechanism);
+    return stored != null && Passwords.matches(stored, password)
+        ? Passwords.salt(password, mechanism, stored.getSalt(), stored.getIterations())
+        : Passwords.salt(password, mechanism, Passwords.saltOf(random), Passwords.ITERATIONS_MIN);
   }
 
   private static boolean isValid(SaltedPassword salted) {
