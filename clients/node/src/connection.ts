@@ -70,10 +70,15 @@ export function pauseAfter(failures: number, error: AlmadiaError): number {
   return Math.max(error.retryAfterMs, Math.min(1000, 20 * 2 ** failures) * (0.5 + Math.random() / 2));
 }
 
+// The limit of brokers. gRPC's own error for long headers does not name the token.
+const TOKEN_CHARS_MAX = 64 << 10;
+
 function bearer(text: string): string {
   const token = text.trim().replace(/^Bearer /, '');
   // gRPC's own error would show the secret.
   if (!/^[!-~]+$/.test(token)) throw new TypeError('the token is empty, or has spaces or characters outside ASCII');
+  if (token.length > TOKEN_CHARS_MAX)
+    throw new TypeError(`the token has more than ${TOKEN_CHARS_MAX} characters; let the issuer put fewer claims or groups into it`);
   return `Bearer ${token}`;
 }
 

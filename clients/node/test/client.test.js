@@ -184,6 +184,11 @@ test('a malformed token is not shown', async () => {
   assert.match(refused, /^TypeError: the token is empty/);
 });
 
+test('a token above 64 KiB is refused before it is sent', async () => {
+  const refused = await new Client(broker.server, { tls: true, token: 'x'.repeat(65_537) }).listTopics().catch(String);
+  assert.match(refused, /^TypeError: the token has more than 65536 characters/);
+});
+
 test('a token is never sent without TLS', () => {
   assert.throws(() => new Client('localhost', { token: 'secret' }), /needs TLS/);
 });

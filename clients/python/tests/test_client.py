@@ -213,6 +213,11 @@ def test_a_malformed_token_is_not_shown(almadia_broker):
     assert "secret" not in str(refused.value)
 
 
+def test_a_token_above_64_kib_is_refused_before_it_is_sent(almadia_broker):
+    with pytest.raises(ValueError, match="more than 65536"), almadia.Client(almadia_broker.server, tls=True, token="x" * 65_537) as client:
+        client.list_topics()
+
+
 def test_a_token_is_never_sent_without_tls():
     with pytest.raises(ValueError, match="needs TLS"):
         almadia.Client(token="secret")

@@ -27,6 +27,8 @@ M = TypeVar("M", bound=Message)
 
 LOG = logging.getLogger("almadia")
 MESSAGE_BYTES_MAX = 16 << 20
+# The limit of brokers. gRPC's own error for long headers does not name the token.
+TOKEN_CHARS_MAX = 64 << 10
 # Brokers wait up to 5 s for a leader, and a commit up to 5 s more for its partitions.
 ATTEMPT_SECONDS = 15.0
 # A longer wait for a broker is logged.
@@ -163,6 +165,8 @@ class Connection:
         token = self._token().strip().removeprefix("\ufeff").removeprefix("Bearer ")
         if not re.fullmatch("[!-~]+", token):  # gRPC's own error would show the secret.
             raise ValueError("the token is empty, or has spaces or characters outside ASCII")
+        if len(token) > TOKEN_CHARS_MAX:
+            raise ValueError(f"the token has more than {TOKEN_CHARS_MAX} characters; let the issuer put fewer claims or groups into it")
         self._last_headers = headers = [("authorization", f"Bearer {token}")]
         return headers
 

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 
 /** Finds the token in a text that a person has copied or saved. Errors never quote the text. */
 final class Tokens {
-  /** Brokers accept 8 KiB of headers in all, and gRPC's own need the rest. */
-  private static final int CHARS_MAX = 7_500;
+  /** The limit of brokers. gRPC's own error for long headers does not name the token. */
+  private static final int CHARS_MAX = 64 << 10;
 
   private static final String BLANK = "[\\h\\v\\u200B\\uFEFF]*+";
   private static final String QUOTE = "[\"'\\u2018\\u2019\\u201C\\u201D]?";

@@ -54,8 +54,8 @@ class TokenSourceTest {
             "JSON",
             "TOKEN=canary",
             "characters",
-            "canary".repeat(1_500),
-            "7500")
+            "canary".repeat(11_000),
+            "65536")
         .forEach(
             (text, problem) ->
                 assertThatThrownBy(() -> TokenSource.file(save(text)))

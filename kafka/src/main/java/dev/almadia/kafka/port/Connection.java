@@ -61,6 +61,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** The limit until a client of a secured cluster has authenticated. */
   private static final int HANDSHAKE_BYTES_MAX = 16 << 10;
 
+  /**
+   * Kafka's limit. Clients retry after a disconnect, so a token that is too long is read and
+   * refused.
+   */
+  private static final int SASL_BYTES_MAX = 512 << 10;
+
   private static final int OVERLAPPING_MAX = 64;
 
   /** Bounds what one connection can queue ahead of others. */
@@ -84,6 +90,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private final KafkaPort port;
   private final PortMemory memory;
   private final FairShares.Holding holding;
+  private final FairShares.Holding tokenMemory;
   private final Channel channel;
   private final Session session;
   private final Sasl sasl;
@@ -137,6 +144,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     channel.config().setMessageSizeEstimator(() -> Connection::bytesOf);
     memory = port.memory();
     holding = port.limits().memory().of(Bound.REQUESTS).open(principal);
+    tokenMemory = port.limits().memory().of(Bound.CALLS).open(principal);
     session = port.host().open(channel);
     sasl = new Sasl(session);
     clientHost = "/" + ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
@@ -278,6 +286,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         releaseLarge();
       }
       holding.moveTo(known);
+      tokenMemory.moveTo(known);
       principal = known;
     }
   }
@@ -329,9 +338,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private RequestParser.@Nullable Parsed readRequest() {
+    int strangerBytesMax = sasl.awaitsToken() ? SASL_BYTES_MAX : HANDSHAKE_BYTES_MAX;
     ByteBuffer frame =
-        input.poll(
-            session.needsCredentials() ? HANDSHAKE_BYTES_MAX : port.limits().requestBytesMax());
+        input.poll(session.needsCredentials() ? strangerBytesMax : port.limits().requestBytesMax());
     followPrincipal();
     int announcedBytes = input.largeBytes();
     if (announcedBytes > 0
@@ -472,6 +481,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
       // Clients take any error of this API as final, but they retry after a disconnect.
       throw new Refusal(Refusal.Reason.NOT_SERVING, "credentials cannot be checked now");
     }
+    if (api == ApiKeys.SASL_AUTHENTICATE && error == Errors.NONE) {
+      countToken();
+    }
     if (api == ApiKeys.SASL_AUTHENTICATE && sasl.isBare()) {
       if (error == Errors.NONE && body instanceof SaslAuthenticateResponseData reply) {
         exchange.setBareResponse(reply.authBytes());
@@ -487,6 +499,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
       }
     }
     isDraining |= endsConnection(exchange, error);
+  }
+
+  private void countToken() {
+    followPrincipal();
+    if (!tokenMemory.trySet(sasl.keptBytes())) {
+      throw new Refusal(
+          Refusal.Reason.MEMORY,
+          port.limits().memory().throttled(Bound.CALLS, principal).message());
+    }
   }
 
   private boolean endsConnection(Exchange exchange, Errors error) {
@@ -587,6 +608,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     if (!isClosed) {
       isClosed = true;
       ticker.cancel(false);
+      tokenMemory.close();
       leaveQueue();
       if (nextCharge != null) {
         nextCharge.close();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.port;
 
+import dev.almadia.broker.security.auth.Authenticator;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -35,10 +36,13 @@ final class Sasl {
           "(?=\\x00|([^\\x00]++)\\x00\\1\\x00)[^\\x00]*+\\x00(?<user>[^\\x00]++)\\x00(?<token>[^\\x00]++)");
 
   private static final Pattern BEARER_MESSAGE =
-      Pattern.compile("n,[^,]*+,.*?\\x01auth=(?i:bearer) ++(?<token>[^\\x01]++)\\x01.*");
+      Pattern.compile(
+          "n,[^,]*+,.*?\\x01auth=(?i:bearer) ++(?<token>[^\\x01]++)\\x01.*", Pattern.DOTALL);
 
-  /** Room for the largest token that the gRPC port takes, 8 KiB, and for extensions. */
-  private static final int MESSAGE_BYTES_MAX = 9 << 10;
+  /** SCRAM carries no token, and the broker keeps and repeats its first message. */
+  private static final int SCRAM_BYTES_MAX = 9 << 10;
+
+  private static final int HEAP_PER_TOKEN_BYTE = 3;
 
   private final Session session;
 
@@ -47,6 +51,7 @@ final class Sasl {
 
   private @Nullable Scram scram;
   private boolean isBare;
+  private int messageBytes;
 
   Sasl(Session session) {
     this.session = session;
@@ -60,6 +65,11 @@ final class Sasl {
   /** Whether the last handshake had version 0, whose token and reply have no Kafka header. */
   boolean isBare() {
     return isBare;
+  }
+
+  /** The heap of a long token that the session keeps, with its groups; 0 for a short one. */
+  long keptBytes() {
+    return messageBytes > SCRAM_BYTES_MAX ? (long) HEAP_PER_TOKEN_BYTE * messageBytes : 0;
   }
 
   /** Presents a bare token as a SaslAuthenticate request. */
@@ -90,7 +100,16 @@ final class Sasl {
     if (chosen == null) {
       throw new IllegalSaslStateException("SaslAuthenticate must follow SaslHandshake");
     }
-    if (scram != null && request.authBytes().length <= MESSAGE_BYTES_MAX) {
+    if (request.authBytes().length
+        > (scram == null ? Authenticator.HEADER_BYTES_MAX : SCRAM_BYTES_MAX)) {
+      throw new SaslAuthenticationException(
+          "Authentication failed: the SASL/"
+              + chosen
+              + " message is too long"
+              + (scram == null ? "; a token may have 64 KiB" : ""));
+    }
+    messageBytes = request.authBytes().length;
+    if (scram != null) {
       boolean isLast = scram.awaitsProof();
       CompletableFuture<SaslAuthenticateResponseData> response = scram.answer(request.authBytes());
       mechanism = isLast ? null : chosen;
@@ -99,7 +118,7 @@ final class Sasl {
     Matcher message =
         (chosen.equals(PLAIN) ? PLAIN_MESSAGE : BEARER_MESSAGE)
             .matcher(new String(request.authBytes(), StandardCharsets.UTF_8));
-    if (request.authBytes().length > MESSAGE_BYTES_MAX || !message.matches()) {
+    if (!message.matches()) {
       throw new SaslAuthenticationException(
           "Authentication failed: invalid SASL/" + chosen + " message");
     }

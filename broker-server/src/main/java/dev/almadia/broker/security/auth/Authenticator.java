@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.security.auth;
 
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.ApiTokens;
@@ -46,12 +48,27 @@ public final class Authenticator implements AutoCloseable {
   private static final String BEARER = "Bearer ";
   private static final String BASIC = "Basic ";
   private static final String CHECK = "the check of credentials";
-  private static final int TOKEN_CHARS_MAX = 8 << 10;
+
+  /** The longest token on every port. */
+  public static final int TOKEN_CHARS_MAX = 64 << 10;
+
+  /**
+   * What a port reads of the message around a token. A token that is a little too long still gets a
+   * refusal that says so.
+   */
+  public static final int HEADER_BYTES_MAX = TOKEN_CHARS_MAX + (16 << 10);
+
+  /** Up to this size, the limits on the numbers of connections and checks bound the memory. */
+  public static final int SHORT_HEADER_BYTES_MAX = 8 << 10;
+
+  /** Hosts share this for longer credentials that wait for their check or their refusal. */
+  static final int WAITING_CHARS_MAX = 16 << 20;
 
   private final Supplier<AccessImage> access;
   private final Supplier<CompletableFuture<Ok>> barrier;
   private final SecurityRuntime runtime;
   private final FailureDelay delay;
+  private final FairShares waitingChars = new FairShares(WAITING_CHARS_MAX);
   private final PasswordChecks passwords;
   private final List<ExecutorService> threads = new ArrayList<>();
   private final @Nullable JwtVerifier jwts;
@@ -122,6 +139,15 @@ public final class Authenticator implements AutoCloseable {
       @Nullable SocketAddress address) {
     long revision = access.get().revision();
     CompletableFuture<Caller> result = new CompletableFuture<>();
+    if (authorization != null && authorization.length() > SHORT_HEADER_BYTES_MAX) {
+      FairShares.Holding waiting = waitingChars.open(AuditLog.hostOf(address));
+      if (!waiting.trySet(authorization.length())) {
+        return CompletableFuture.failedFuture(
+            new BrokerException(
+                Errors.throttled("memory for unchecked tokens", WAITING_CHARS_MAX)));
+      }
+      Defects.whenDone(CHECK, result, (caller, thrown) -> waiting.close());
+    }
     settle(
         identify(authorization, session, address),
         result,

@@ -13,7 +13,7 @@ import java.util.Locale;
 enum CredentialProblem {
   MALFORMED_HEADER(
       "The authorization header must be 'Bearer ' followed by one token; over HTTP also Basic, with an API key or a password"),
-  TOKEN_TOO_LONG("The token is longer than 8 KiB; have the issuer put fewer claims into it"),
+  TOKEN_TOO_LONG("The token is longer than 64 KiB; have the issuer put fewer claims into it"),
   UNKNOWN_API_KEY("The API key is wrong or was deleted; 'almadia keys list' shows the valid ones"),
   WRONG_PASSWORD("The user name or the password is wrong, or the password was changed"),
   CERTIFICATE_REFUSED("An administrator has refused this certificate; ask for a new one"),

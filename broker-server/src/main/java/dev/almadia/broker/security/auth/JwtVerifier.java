@@ -54,7 +54,14 @@ final class JwtVerifier {
   /** Hosts share these places in the queue, and take turns on the worker. */
   static final int PENDING_MAX = 2_000;
 
+  /** A caller takes one of these places, and one more for each 4 KiB of its groups. */
   private static final int REMEMBERED_MAX = 10_000;
+
+  private static final int PLACE_BYTES = 4 << 10;
+
+  /** The heap of a group's name, without its characters. */
+  private static final int GROUP_BYTES = 48;
+
   private static final int RSA_BITS_MIN = 2048;
   private static final Set<JWSAlgorithm> ALGORITHMS =
       Set.of(JWSAlgorithm.ES256, JWSAlgorithm.ES384, JWSAlgorithm.RS256, JWSAlgorithm.PS256);
@@ -68,7 +75,11 @@ final class JwtVerifier {
   private final SecurityRuntime runtime;
   private final FairShares pending = new FairShares(PENDING_MAX);
   private final Map<HashCode, Verified> remembered =
-      CacheBuilder.newBuilder().maximumSize(REMEMBERED_MAX).<HashCode, Verified>build().asMap();
+      CacheBuilder.newBuilder()
+          .maximumWeight(REMEMBERED_MAX)
+          .<HashCode, Verified>weigher((hash, verified) -> placesOf(verified.caller()))
+          .build()
+          .asMap();
 
   JwtVerifier(
       SecurityConfig.Jwt config, SigningKeys keys, Executor worker, SecurityRuntime runtime) {
@@ -93,6 +104,12 @@ final class JwtVerifier {
     return CompletableFuture.completedFuture(token)
         .thenComposeAsync(text -> verifyOrRefresh(parse(text), hash, worker), worker)
         .whenComplete((caller, thrown) -> pending.release(host, 1));
+  }
+
+  static int placesOf(Caller caller) {
+    return 1
+        + caller.groups().stream().mapToInt(name -> GROUP_BYTES + name.length()).sum()
+            / PLACE_BYTES;
   }
 
   private @Nullable Caller recall(HashCode hash) {

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metrics.Metric;
+import dev.almadia.broker.security.auth.Authenticator;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ProducerServiceGrpc;
@@ -56,10 +57,9 @@ public final class GrpcServers {
   private static final String PUBLIC = "public";
   private static final String HTTP = "http";
   private static final String KAFKA = "kafka";
-  private static final int METADATA_BYTES_MAX = 8 << 10;
 
-  /** A forwarded call lists the groups of its caller's JWT, each with a prefix. */
-  private static final int PEER_METADATA_BYTES_MAX = 32 << 10;
+  /** A forwarded call lists the groups of its caller's JWT. Their prefixes can double its size. */
+  private static final int PEER_METADATA_BYTES_MAX = 4 * Authenticator.TOKEN_CHARS_MAX;
 
   private static final int CLIENT_WINDOW_BYTES = 1 << 20;
   private static final int PEER_WINDOW_BYTES = 4 << 20;
@@ -143,6 +143,7 @@ public final class GrpcServers {
                 ServerInterceptors.intercept(services.health().definition(), services.gate()))
             .fallbackHandlerRegistry(new UnknownMethods());
 
+    builder.intercept(new HeaderLimit());
     interceptors(false).forEach(builder::intercept);
     PartialMessages partial = new PartialMessages(services.gate().memory(), System::nanoTime);
     builder.addStreamTracerFactory(partial).intercept(partial);
@@ -232,7 +233,7 @@ public final class GrpcServers {
         .directExecutor()
         .permitKeepAliveWithoutCalls(true)
         .handshakeTimeout(BrokerTls.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
-        .maxInboundMetadataSize(METADATA_BYTES_MAX)
+        .maxInboundMetadataSize(Authenticator.HEADER_BYTES_MAX)
         .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
         .withChildOption(ChannelOption.TCP_NODELAY, true);
   }

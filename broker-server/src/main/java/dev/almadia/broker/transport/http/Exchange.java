@@ -116,6 +116,7 @@ final class Exchange implements Executor {
     caller = known;
     requestHeap.moveTo(known.principal());
     responseHeap.moveTo(known.principal());
+    connection.countFor(known.principal());
     capacity.assign(connection, known.principal());
   }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.transport.http;
 
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.FairShares;
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.broker.transport.grpc.QuotaGate;
@@ -19,10 +22,8 @@ import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpContent;
-import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
-import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -36,6 +37,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -55,7 +57,6 @@ import org.slf4j.LoggerFactory;
 final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
   private static final String WHERE = "an HTTP connection";
-  private static final int HEADER_BYTES_MAX = 8 << 10;
 
   /** A request passes these in order. A refusal skips BODY; RESPONSE leads to IDLE or CLOSING. */
   private enum State {
@@ -74,9 +75,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private final Queue<HttpObject> received = new ArrayDeque<>();
   private final Quotas.Connection quota = new Quotas.Connection();
   private final InetSocketAddress address;
+  private final FairShares.Holding headerMemory;
   private State state = State.IDLE;
   private @Nullable Future<?> timer;
   private Runnable handler = () -> {};
+  private CompletableFuture<?> admission = CompletableFuture.completedFuture(true);
   private boolean isInputEnded;
   private boolean isBodyDropped;
 
@@ -92,6 +95,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     this.address = channel.remoteAddress();
     this.capacity = capacity;
     this.times = capacity.limits.times();
+    this.headerMemory = capacity.memory.of(Bound.REQUESTS).open(Caller.NOBODY);
   }
 
   /** Serves HTTP on a channel, behind the handlers that its pipeline already has. */
@@ -103,10 +107,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         .pipeline()
         .addLast(
             connection.new FirstByte(),
-            new HttpRequestDecoder(
-                new HttpDecoderConfig()
-                    .setMaxInitialLineLength(HEADER_BYTES_MAX)
-                    .setMaxHeaderSize(HEADER_BYTES_MAX)),
+            new RequestDecoder(connection.headerMemory),
             new HttpResponseEncoder(),
             connection);
     connection.enter(State.IDLE);
@@ -219,7 +220,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             process();
           }
         };
-    var unused = route.admission().whenComplete((result, thrown) -> onLoop(resume));
+    admission = route.admission();
+    var unused = admission.whenComplete((result, thrown) -> onLoop(resume));
   }
 
   private void beginBody(Exchange current, HttpRequest head, Routes.Route route) {
@@ -256,10 +258,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private static HttpFailure malformed(Throwable cause) {
     return cause instanceof TooLongFrameException
-        ? HttpFailure.invalid(
-                "request",
-                "too long",
-                "the request line and the headers may have " + HEADER_BYTES_MAX + " bytes each")
+        ? HttpFailure.invalid("request", "too long", RequestDecoder.LIMITS)
             .withStatus(HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
         : HttpFailure.invalid(
             "request",
@@ -348,6 +347,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     endExchange();
     capacity.remove(this);
     quota.close();
+    // A check of credentials keeps its request beyond the connection's end.
+    var unused = admission.whenComplete((result, thrown) -> headerMemory.close());
   }
 
   @Override
@@ -387,6 +388,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   /** Any thread may call it. */
   Quotas.Connection quota() {
     return quota;
+  }
+
+  /** Lets the memory of long headers count for a principal. Any thread. */
+  void countFor(String principal) {
+    headerMemory.moveTo(principal);
   }
 
   /** The client's address. Any thread. */

@@ -104,7 +104,7 @@ final class LoginRoutes {
     switch (request.path().substring(PREFIX.length())) {
       case "login" -> logIn(field("token"), "", "");
       case "logout" -> {
-        LoginCookies.store(exchange.headers(), "", "");
+        LoginCookies.store(request, exchange.headers(), "", "");
         respondEmpty();
       }
       case "issuer" -> then(issuer().authorizationEndpoint(), this::describeIssuer);
@@ -154,7 +154,7 @@ final class LoginRoutes {
           }
           access.enforce(access.verifyCaller(identity, true), Caller.ANONYMOUS, origin).require();
           Caller caller = identity.value();
-          LoginCookies.store(exchange.headers(), token, refreshToken);
+          LoginCookies.store(exchange.request(), exchange.headers(), token, refreshToken);
           access.auditChange(caller, origin, "", "OK");
           respondEmpty();
         });

@@ -3,6 +3,7 @@ package dev.almadia.broker.transport.http;
 
 import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.core.BrokerError;
+import dev.almadia.broker.security.auth.Authenticator;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import io.grpc.ServerServiceDefinition;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -21,7 +22,7 @@ final class Routes {
    * Routes without credentials take small bodies only, so strangers cannot fill the buffer for
    * requests.
    */
-  private static final int OPEN_BODY_BYTES_MAX = 16 << 10;
+  private static final int OPEN_BODY_BYTES_MAX = Authenticator.HEADER_BYTES_MAX;
 
   /**
    * How to serve a request.

@@ -189,7 +189,7 @@ class AuthenticatorTest {
             Map.entry(CANARY, "malformed_token"),
             Map.entry("bnVsbA." + CANARY + ".x", "malformed_token"),
             Map.entry(sign(key, claims().claim("exp", CANARY)), "malformed_token"),
-            Map.entry(sign(key, claims().claim("padding", "x".repeat(9 << 10))), "token_too_long"),
+            Map.entry(sign(key, claims().claim("padding", "x".repeat(48 << 10))), "token_too_long"),
             Map.entry(sign(TestJwts.key("a"), claims()), "wrong_signature"),
             Map.entry(zeroSignature, "wrong_signature"),
             Map.entry(sign(key, claims().issuer(CANARY)), "wrong_issuer"),
@@ -237,6 +237,34 @@ class AuthenticatorTest {
     assertThat(delayed).isCompletedExceptionally();
     time.advance(60_000);
     assertThat(from(1, CANARY)).isCompletedExceptionally();
+  }
+
+  @Test
+  void longTokensThatWaitShareABoundedMemoryByAddress() {
+    String token = "x".repeat(Authenticator.TOKEN_CHARS_MAX);
+    int fitting = Authenticator.WAITING_CHARS_MAX / token.length();
+    var results =
+        Stream.generate(() -> from(1, token))
+            .limit(FailureDelay.FAILURES_PER_MINUTE + fitting)
+            .toList();
+
+    assertThat(results.stream().filter(result -> !result.isDone()).count())
+        .isBetween(1L, fitting - 1L);
+    assertThat(outcome(token)).isEqualTo("THROTTLED");
+    assertThat(outcome(from(2, token))).isEqualTo("jwt_not_enabled");
+    assertThat(outcome(API_KEY)).isEqualTo("key:ci");
+
+    time.advance(60_000);
+    assertThat(outcome(token)).isEqualTo("jwt_not_enabled");
+  }
+
+  @Test
+  void aRememberedCallerCountsWithItsGroups() {
+    List<String> groups = Stream.generate(() -> "x".repeat(80)).limit(320).toList();
+
+    assertThat(JwtVerifier.placesOf(Caller.ANONYMOUS)).isEqualTo(1);
+    assertThat(JwtVerifier.placesOf(new Caller(Caller.Kind.JWT, "jwt:ann", groups, "", endMs)))
+        .isEqualTo(11);
   }
 
   @Test

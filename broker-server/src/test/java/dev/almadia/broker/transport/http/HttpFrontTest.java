@@ -8,6 +8,7 @@ import static dev.almadia.broker.transport.http.TestFront.PRODUCE;
 import static dev.almadia.broker.transport.http.TestFront.SUBSCRIBE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
@@ -16,7 +17,9 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.transport.http.RawHttp.Response;
 import dev.almadia.codec.Codecs;
 import dev.almadia.v1.Codec;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.SocketException;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.GZIPInputStream;
@@ -216,9 +219,25 @@ class HttpFrontTest {
   }
 
   @Test
+  void longHeadersCountUntilTheirConnectionCloses() throws Exception {
+    openWithMemory(400_000);
+    String request = "GET /metrics HTTP/1.1\r\nx: " + "x".repeat(64 << 10) + "\r\n\r\n";
+    RawHttp holder = port.connect().send(request);
+    assertThat(holder.response().status()).isEqualTo(200);
+    assertThat(holder.send(request).response().status()).isEqualTo(200);
+
+    assertThatThrownBy(() -> port.connect().send(request).response())
+        .isInstanceOfAny(EOFException.class, SocketException.class);
+    port.assertMonitored();
+    holder.close();
+    await().ignoreExceptions().until(() -> port.connect().send(request).response().status() == 200);
+  }
+
+  @Test
   void refusesMalformedRequests() throws Exception {
     open(ROOMY, PATIENT);
-    assertThat(port.call("GET /", "", "x: " + "x".repeat(8_192)).status()).isEqualTo(431);
+    assertThat(port.call("GET /", "", "x: " + "x".repeat(80 << 10)).status()).isEqualTo(431);
+    assertThat(port.call("GET /", "", "a:\r\n".repeat(1_000) + "a:").status()).isEqualTo(431);
     assertThat(port.call("GET /metrics?%zz", "").status()).isEqualTo(400);
     for (String request :
         List.of(

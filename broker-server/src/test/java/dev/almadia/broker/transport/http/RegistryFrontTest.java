@@ -82,7 +82,7 @@ class RegistryFrontTest {
     try (TestFront port = open(Map.of())) {
       assertRefused(port.call(REGISTER, "{\"schema\":"), 400);
       assertRefused(port.call(REGISTER, "[".repeat(100_000)), 400);
-      assertRefused(port.call(REGISTER, "", "x: " + "x".repeat(8_192)), 431);
+      assertRefused(port.call(REGISTER, "", "x: " + "x".repeat(80 << 10)), 431);
       assertRefused(
           port.connect().send(REGISTER + " HTTP/1.1\r\ncontent-length: 5000000\r\n\r\n").response(),
           413);

@@ -102,7 +102,60 @@ class SecuredHttpTest {
         .contains("malformed_token")
         .doesNotContain("canary");
     assertThat(call(PLAIN, WHO, "", bearer("ann")).text()).contains("TLS_REQUIRED");
-    assertThat(call(tls, WHO, "", bearer("x".repeat(9 << 10))).status()).isEqualTo(431);
+  }
+
+  @Test
+  void aTokenMayHave64KiB() throws Exception {
+    String header = "authorization: Bearer ";
+    assertThat(paddedToken(48_900).length()).isBetween(65_000, 65_536);
+
+    assertThat(call(tls, WHO, "", header + paddedToken(48_900)).text()).contains("jwt:ann");
+    assertThat(call(tls, WHO, "", header + paddedToken(50_000)).text()).contains("token_too_long");
+    Response refused = call(tls, WHO, "", header + paddedToken(70_000));
+    assertThat(refused.status()).isEqualTo(431);
+    assertThat(refused.text()).contains("a token 64 KiB");
+  }
+
+  @Test
+  void theConsoleKeepsALongTokenInCookiesThatBrowsersTake() throws Exception {
+    List<String> cookies = cookiesAfter(LOGIN, "token=" + paddedToken(48_900), "");
+    assertThat(cookies).hasSize(17).allMatch(cookie -> cookie.length() < 4_096);
+    String sent = String.join("; ", cookies);
+    assertThat(call(tls, WHO, "", "cookie: " + sent, CONSOLE).text()).contains("jwt:ann");
+
+    String shorter = token("bob");
+    assertThat(cookiesAfter(LOGIN, "token=" + shorter, sent))
+        .hasSize(17)
+        .filteredOn(cookie -> !cookie.endsWith("="))
+        .containsExactly("__Host-almadia=" + shorter);
+    assertThat(cookiesAfter("POST /console/session/logout", "", sent))
+        .hasSize(17)
+        .allMatch(cookie -> cookie.endsWith("="));
+  }
+
+  /** The token's cookies that a response sets or deletes, each as NAME=VALUE. */
+  private static List<String> cookiesAfter(String line, String form, String cookies)
+      throws IOException {
+    try (RawHttp http = connect(tls)) {
+      return http.request(
+              line,
+              ByteString.copyFromUtf8(form),
+              CONSOLE,
+              "cookie: " + cookies,
+              "connection: close")
+          .rest()
+          .lines()
+          .filter(header -> header.startsWith("set-cookie: __Host-"))
+          .map(header -> header.substring("set-cookie: ".length(), header.indexOf(';')))
+          .toList();
+    }
+  }
+
+  private static String paddedToken(int bytes) throws Exception {
+    return TestJwts.sign(
+        key,
+        JWSAlgorithm.ES256,
+        TestJwts.claims(System.currentTimeMillis() + 600_000).claim("padding", "x".repeat(bytes)));
   }
 
   @Test
