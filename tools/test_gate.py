@@ -66,6 +66,13 @@ class GateTest(unittest.TestCase):
         self.assertEqual(self.gate("site", "chaos", build="false"),
                          {"install": "passed", "build": "FAILED", "site": "passed", "chaos": "not run: it needs build"})
 
+    def test_the_end_of_each_failed_step_is_repeated_before_the_table(self) -> None:
+        self.gate(consumers="seq 100; printf 'x%.0s' {1..400}; false", site="echo broken >&2; false", chaos="echo fine", unit_tests="false")
+        repeated = self.output.partition("\nfine\n")[2].partition("\nSTEP ")[0]
+        self.assertEqual([line for line in repeated.splitlines() if line], [
+            "== the last lines of consumers, which has failed", *map(str, range(42, 101)), "x" * 300,
+            "== the last lines of site, which has failed", "broken"])
+
     def test_a_signal_ends_the_running_step_and_fails_the_gate(self) -> None:
         results = self.gate("skipped_tests", unit_tests=f"kill $$; exec sleep {2 * HANG_SECONDS}")
         self.assertEqual((results["integration_tests"], self.code), ("not run", 143))
