@@ -41,6 +41,13 @@ def test_parent_and_child_go_on_with_a_used_producer_and_the_end_of_the_child_fl
     assert values(client) == ["before", *["child"] * 2000, "parent"]
 
 
+def test_grpc_looks_for_a_returning_broker_often_unless_the_program_says_otherwise(run, environment):
+    name = "GRPC_CLIENT_CHANNEL_BACKUP_POLL_INTERVAL_MS"
+    program = f"import os, almadia; almadia.Client().list_topics(); print(os.environ['{name}'])"
+    environment.pop(name, None)
+    assert [run(program).stdout, run(program, **{name: "900"}).stdout] == ["200\n", "900\n"]
+
+
 def test_children_share_no_poller(run):
     ended = run("""
         import os, almadia

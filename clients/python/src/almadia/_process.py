@@ -26,6 +26,9 @@ GRPC_THREADS = {"event_engine", "grpc_global_tim", "timer_manager", "lifeguard",
 TASKS = pathlib.Path("/proc/self/task")
 # Older versions never close their epoll set, so forked processes would take each other's events. Their poller `poll` shares nothing.
 KEEPS_EPOLL = tuple(map(int, grpc.__version__.split(".")[:2])) < (1, 62)
+# While all calls fail at once, gRPC takes a step towards a new connection only so often. With its default of 5 s, a consumer would notice
+# its broker's return after the resume window. gRPC reads the variable when it starts.
+BACKUP_POLL_MS = 200
 FORK_ADVICE = ("fork before the first call, or while no consumer, reader, worker or other user of gRPC runs (Linux only); or start the "
                "child with multiprocessing's method 'spawn', or gunicorn without --preload")
 
@@ -47,6 +50,8 @@ def prepare_call() -> None:
         raise refusal("This process was forked while its parent used gRPC, which cannot work after such a fork", FORK_ADVICE)
     if (eventlet := sys.modules.get("eventlet.patcher")) and eventlet.is_monkey_patched("thread"):
         raise refusal("gRPC would freeze this process, because eventlet has patched its threads", "use gevent, threads or asyncio")
+    if not _has_used_grpc:
+        os.environ.setdefault("GRPC_CLIENT_CHANNEL_BACKUP_POLL_INTERVAL_MS", str(BACKUP_POLL_MS))
     if KEEPS_EPOLL and not _has_used_grpc and TASKS.is_dir():
         if "GRPC_POLL_STRATEGY" not in os.environ and not _is_grpc_running():
             os.environ["GRPC_POLL_STRATEGY"] = "poll"
