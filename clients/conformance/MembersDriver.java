@@ -2,6 +2,7 @@
 import com.google.protobuf.ByteString;
 import dev.almadia.client.Acknowledged;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.ClientOptions;
 import dev.almadia.client.ConsumedRecord;
 import dev.almadia.client.ConsumerOptions;
 import dev.almadia.client.GroupConsumer;
@@ -26,6 +27,9 @@ import java.util.function.Consumer;
 public final class MembersDriver {
   private static final Duration POLL = Duration.ofMillis(200);
 
+  /** As in the other clients. A first join may meet a restart, or a busy machine. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
   public static void main(String[] args) throws Exception {
     Map<String, Member> members = new HashMap<>();
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
@@ -47,7 +51,7 @@ public final class MembersDriver {
   private static void report(String name, String servers, Consumer<AlmadiaClient> work) {
     new Thread(() -> {
       String failure = "";
-      try (AlmadiaClient client = AlmadiaClient.connect(servers)) {
+      try (AlmadiaClient client = AlmadiaClient.connect(ClientOptions.to(servers).timeout(TIMEOUT).build())) {
         work.accept(client);
       } catch (RuntimeException | LinkageError e) {
         failure = e.toString().replace('\n', ' ');
@@ -87,6 +91,7 @@ public final class MembersDriver {
     private final CompletableFuture<GroupConsumer> opened = new CompletableFuture<>();
     private volatile boolean isReleased;
     private volatile boolean isStopped;
+    private volatile boolean hasQuit;
 
     Member(String name, String group, String topics, List<String> settings) {
       this.name = name;
@@ -125,41 +130,45 @@ public final class MembersDriver {
       boolean hasHandler = given.containsKey("handler");
       try (GroupConsumer consumer = hasHandler ? client.consumer(wanted, this::handle) : client.consumer(wanted)) {
         opened.complete(consumer);
-        while (!isStopped) {
-          if (hasHandler) {
-            supervise(consumer);
-          } else {
-            poll(consumer);
-          }
+        boolean goesOn = true;
+        while (goesOn && !hasQuit) {
+          goesOn = hasHandler ? supervise(consumer) : poll(consumer);
         }
       }
     }
 
-    private void supervise(GroupConsumer consumer) {
+    private boolean supervise(GroupConsumer consumer) {
       sleep(POLL.toMillis());
       consumer.ended().getNow(null);
-      if (!given.containsKey("stays_stopped") && !isStopped && !consumer.stoppedPartitions().isEmpty()) {
+      if (!given.containsKey("stays_stopped") && !hasQuit && !consumer.stoppedPartitions().isEmpty()) {
         try {
           consumer.resume(consumer.stoppedPartitions());
         } catch (IllegalArgumentException e) {
           // The partition has moved meanwhile, and its next member tries the record again.
         }
       }
+      return !isStopped;
     }
 
-    private void poll(GroupConsumer consumer) {
-      for (ConsumedRecord record : consumer.poll(POLL)) {
+    /** A stop takes effect after a further poll, because only that counts the last records as processed. */
+    private boolean poll(GroupConsumer consumer) {
+      List<ConsumedRecord> records = consumer.poll(POLL);
+      if (isStopped) {
+        return false;
+      }
+      for (ConsumedRecord record : records) {
         try {
           if (!handle(record)) {
-            return;
+            break;
           }
         } catch (Failure e) {
-          if (!isStopped) {
+          if (!hasQuit) {
             seek(record, record.offset());
           }
-          return;
+          break;
         }
       }
+      return true;
     }
 
     private void transform(AlmadiaClient client, ConsumerOptions wanted, String output) {
@@ -199,12 +208,13 @@ public final class MembersDriver {
           seek(record, record.offset() - Long.parseLong(value[1]));
           if (kind.equals("rewind")) {
             opened.join().commit();
-            isStopped = true;
+            hasQuit = true;
           }
           return false;
         }
-        case "fail", "quit" -> {
-          isStopped |= kind.equals("quit");
+        case "fail" -> throw new Failure();
+        case "quit" -> {
+          hasQuit = true;
           throw new Failure();
         }
         case "slow" -> sleep(Long.parseLong(value[1]));

@@ -14,6 +14,7 @@ import random
 import signal
 import sys
 import tempfile
+import traceback
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, ContextManager, Iterator, Mapping
 
@@ -27,6 +28,7 @@ STYLES = [f"{client}-{way}" for client in ("java", "python", "asyncio", "node") 
 SCENARIOS = [*Contract.SCENARIOS, *(name for names in FAULTS.values() for name in names), "stranger"]
 QUICK = ["exception", "close", "seek", "rewind", "revocation", "at_most_once", "exactly_once", "reconnect", "mixed"]
 SCENARIOS_AT_ONCE = 16
+SUMMARY_LINE_CHARACTERS = 300
 
 
 class Run:
@@ -45,9 +47,16 @@ class Run:
         try:
             if name not in self.failures:
                 step()
-        except Failed as failed:
-            self.failures[name] = str(failed)
-            print(f"{name} FAILED: {failed}", flush=True)
+        except Exception as error:
+            self.failures[name] = str(error) if isinstance(error, Failed) else repr(error)
+            print(f"{name} FAILED: {error if isinstance(error, Failed) else traceback.format_exc()}", flush=True)
+
+    def summary(self) -> str:
+        """One line for each failure. A long line loses its middle, because a list may differ at its end."""
+        lines = [f"  {name}: {' '.join(why.split())}" for name, why in self.failures.items()]
+        half = SUMMARY_LINE_CHARACTERS // 2
+        cut = [line if len(line) <= SUMMARY_LINE_CHARACTERS else f"{line[:half + 30]} ... {line[35 - half:]}" for line in lines]
+        return "\n".join([*cut, f"conformance: {len(lines)} scenarios failed with seed {self.seed}"])
 
     def together(self, steps: Mapping[str, Callable[[], object]]) -> None:
         with ThreadPoolExecutor(SCENARIOS_AT_ONCE) as threads:
@@ -119,7 +128,7 @@ def main() -> None:
                 senders = [style for style in styles if style.endswith("-loop")]
                 run.attempt("stranger", lambda: try_stranger(stranger, run.folder / "own", senders, run.driver))
         if run.failures:
-            sys.exit(f"conformance: {len(run.failures)} scenarios failed: {' '.join(run.failures)}")
+            sys.exit(run.summary())
 
 
 if __name__ == "__main__":
