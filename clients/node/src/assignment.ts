@@ -94,6 +94,11 @@ export class Owned {
     return this.isOpen && this.sessionId !== 0n && !(this.isPaused || this.isRevoking || this.isReleased);
   }
 
+  /** Whether no commit can succeed any more. The broker may refuse one before it says that the partition is gone. */
+  get isLost(): boolean {
+    return this.isGone || this.refusal?.reason === 'COMMIT_STALE';
+  }
+
   get allChunks(): Chunk[] {
     return this.held ? [...this.chunks, this.held] : this.chunks;
   }
@@ -123,6 +128,7 @@ export class Assignment {
     const part = records ?? seeked ?? revoking ?? revoked ?? progress ?? dataLoss ?? partitionError;
     const owned = this.sessions.get(part?.partitionSessionId ?? 0n);
     if (opened) this.hasPartitionCredit = opened.partitionCreditBytes > 0n;
+    if (opened?.isNewMember) this.lose(this.detached());
     if (assigned) this.assign(assigned);
     if (committed) this.confirm(committed);
     if (records) this.add(owned, records);

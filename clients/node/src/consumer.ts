@@ -8,6 +8,7 @@ import { AlmadiaError, make, ofFailure } from './errors';
 import * as pb from './generated/v1';
 import { Idleness } from './idleness';
 import { onDataLossOf, positionOf, SOURCE_OPTIONS, type SourceOptions, type Start } from './link';
+import { reasonOf } from './log';
 import { COMMIT_MS, Membership, TICK_MS } from './membership';
 import { ANY, between, CALLBACK, COMPRESSION, COUNT, checkOptions, DURATION, FLAG, shown, TEXT } from './options';
 import type { Compression, Data, ReadRecord, SendOptions, TopicPartition } from './records';
@@ -159,7 +160,6 @@ export class Consumer {
    * its handler has ended. If one throws, the other calls end and this rejects with that error. It ends like a loop.
    */
   async run(handler: (record: ReadRecord) => unknown, options: RunOptions = {}): Promise<void> {
-    let isComplete = false;
     try {
       CALLBACK('handler', handler);
       checkOptions('run', options, { concurrency: COUNT });
@@ -167,10 +167,12 @@ export class Consumer {
       const serving = Promise.allSettled(Array.from({ length: options.concurrency ?? 1 }, () => this.serve(handler)));
       this.reading = serving;
       for (const result of await serving) if (result.status === 'rejected') throw result.reason;
-      isComplete = true;
-    } finally {
-      await this.endLoop(isComplete);
+    } catch (error) {
+      // As in a loop, a failed close does not hide the handler's error.
+      await this.close().catch((failure) => this.connection.log.warn(`the consumer has failed to close: ${reasonOf(failure)}`));
+      throw error;
     }
+    await this.endLoop(true);
   }
 
   /** Writes a result of the record in hand. It counts if and only if that record's offset is committed. */
@@ -441,7 +443,8 @@ export class Consumer {
     const isVoid = this.record !== undefined || this.batch.size > 0 || this.generation !== member.generation;
     this.partitions.isAbandoned ||= member.isExactlyOnce && isVoid;
     try {
-      if (!member.failure) await this.commitDue(Math.min(LEAVE_MS, this.connection.timeoutMs));
+      // Exactly once, the results are lost with the partition, which the program must know.
+      if (!member.failure) await this.commitDue(Math.min(LEAVE_MS, this.connection.timeoutMs), !member.isExactlyOnce);
       this.state = 'revoking';
       for (const owned of [...this.told.values()]) await this.release(owned);
     } finally {
@@ -478,17 +481,24 @@ export class Consumer {
     }
   }
 
-  private async commitDue(timeoutMs: number): Promise<void> {
+  private async commitDue(timeoutMs: number, skipsLost = false): Promise<void> {
     const { member, partitions } = this;
     const deadline = performance.now() + timeoutMs;
     // A callback does not fail for a lost partition, whose own onRevoke is yet to come.
     const told = this.isAttending || this.state === 'revoking' ? [] : this.told.values();
-    const goals = [...told, ...partitions.owned.values()].map((owned) => ({ owned, goal: partitions.goalOf(owned) }));
+    const goals = new Map([...told, ...partitions.owned.values()].map((owned) => [owned, partitions.goalOf(owned)]));
     for (;;) {
       await this.sendCommit(deadline);
-      const due = goals.filter(({ owned, goal }) => owned.committed < Math.min(goal, partitions.goalOf(owned)));
+      const dueNow = () => [...goals].filter(([owned, goal]) => owned.committed < Math.min(goal, partitions.goalOf(owned)));
+      for (const [owned] of dueNow().filter(([each]) => skipsLost && each.isLost)) {
+        this.connection.log.warn(
+          `the consumer closes after it has lost ${nameOf(owned.source)}, whose uncommitted records will be read again`,
+        );
+        goals.delete(owned);
+      }
+      const due = dueNow();
       if (due.length === 0) return;
-      for (const { owned } of due) {
+      for (const [owned] of due) {
         if (owned.isGone)
           throw make(`The member has lost ${nameOf(owned.source)} before its commit was confirmed`, 'ABORTED', 'COMMIT_STALE');
         if (owned.refusal) throw owned.refusal;

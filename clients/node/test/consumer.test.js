@@ -4,7 +4,8 @@ const assert = require('node:assert/strict');
 const { once } = require('node:events');
 const { connect, createServer } = require('node:net');
 const { after, before } = require('node:test');
-const { clientFor, fill, range, sharedBroker, test, valuesOf } = require('./support');
+const { ConsumeResponse, ConsumerServiceService } = require('almadia/v1');
+const { clientFor, fakeServer, fill, range, sharedBroker, test, valuesOf } = require('./support');
 
 let broker;
 before(async () => {
@@ -135,4 +136,43 @@ test('a consumer outlasts an outage that is longer than the timeout', async (con
   // After the resume window, the uncommitted record comes again.
   for (let batch = await next; String(batch.value[0].value) !== 'after'; ) batch = await batches.next();
   assert.match(cutOff.warnings.join('\n'), /^.*is reconnecting.*\n.*is connected again.*$/);
+});
+
+/** A consumer of a scripted broker, which has sent it five filtered records. `committing` ends when it sends their commit. */
+async function scriptedConsumer(context, options) {
+  const fake = await fakeServer(context, ConsumerServiceService, ['consume']);
+  const client = clientFor(context, fake.address);
+  async function serve(...messages) {
+    const [call] = await fake.next('consume');
+    for (const message of [{ opened: { isNewMember: true } }, ...messages]) call.write(ConsumeResponse.create(message));
+    return call.on('data', ({ commit, leave }) => (commit && call.emit('commit')) || (leave && call.end()));
+  }
+  const [consumer, call] = await Promise.all([
+    client.consumer('g', 't', options),
+    serve({ assigned: { partitionSessionId: 1n, source: { topic: 't' } } }, { records: { partitionSessionId: 1n, nextOffset: 5n } }),
+  ]);
+  return { client, consumer, call, serve, committing: once(call, 'commit') };
+}
+
+test('a close warns of a lost partition, and runs its callback', async (context) => {
+  const revoked = [];
+  const { client, consumer, call, serve, committing } = await scriptedConsumer(context, { onRevoke: ({ topic }) => revoked.push(topic) });
+  const running = consumer.run(() => {});
+  await committing;
+  consumer.stop();
+  call.end();
+  await Promise.all([serve(), running]);
+  assert.deepEqual(revoked, ['t']);
+  assert.match(client.warnings.join('\n'), /closes after it has lost t\/0/);
+});
+
+test('a close that fails does not hide the error of a handler', async (context) => {
+  const client = clientFor(context, broker.server);
+  await fill(client, 'hidden', range(1));
+  const consumer = await client.consumer('hidden', 'hidden', { onRevoke: () => assert.fail('in the close') });
+  await assert.rejects(
+    consumer.run(() => assert.fail('in the handler')),
+    /in the handler/,
+  );
+  assert.match(client.warnings.join('\n'), /has failed to close.*in the close/);
 });

@@ -105,3 +105,31 @@ def test_a_consumer_outlasts_its_timeout_and_logs_the_outage_twice(caplog):
             while broker.streams < 7:
                 assert list(consumer) == []
     assert [" keeps trying" in record.message for record in caplog.records] == [True, False]
+
+
+class Forgetful(stubs.ConsumerServiceServicer):
+    """It stops the consumer at its first commit and breaks the stream. On the next stream, the group has forgotten the member."""
+
+    streams = 0
+
+    def Consume(self, requests, context):
+        self.streams += 1
+        yield pb.ConsumeResponse(opened={"is_new_member": True})
+        if self.streams == 1:
+            yield pb.ConsumeResponse(assigned={"partition_session_id": 1, "source": {"topic": "t"}})
+            yield pb.ConsumeResponse(records={"partition_session_id": 1, "next_offset": 5})
+            next(request for request in requests if request.HasField("commit"))
+            self.consumer.stop()
+            context.abort(grpc.StatusCode.UNAVAILABLE, "gone")
+        next((request for request in requests if request.HasField("leave")), None)
+
+
+def test_a_close_warns_of_a_lost_partition_and_runs_its_callback(caplog, monkeypatch):
+    # So only the broker's word can tell the member of the loss.
+    monkeypatch.setattr("almadia._membership.RESUME_SECONDS", 2 * HANG_SECONDS)
+    revoked = []
+    with serving(stubs.add_ConsumerServiceServicer_to_server, broker := Forgetful()) as address, almadia.Client(address) as client:
+        broker.consumer = client.consumer("g", "t", on_revoke=revoked.append)
+        with broker.consumer:
+            assert list(broker.consumer) == []
+    assert revoked == [("t", 0)] and "closes after it has lost" in caplog.text

@@ -41,6 +41,8 @@ class Assignment:
         owned = self._sessions.get(getattr(part, "partition_session_id", 0))
         if kind == "opened":
             self._has_partition_credit = part.partition_credit_bytes > 0
+            if part.is_new_member:
+                self.lose(self.detached())
         elif kind == "assigned":
             self._assign(part)
         elif kind == "committed":

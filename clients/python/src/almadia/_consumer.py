@@ -479,7 +479,7 @@ class ConsumerCore(Source):
                 owned.approved = owned.finished
         yield from self._commit_due(self._connection.timeout)
 
-    def _commit_due(self, timeout: float) -> Steps[None]:
+    def _commit_due(self, timeout: float, skips_lost: bool = False) -> Steps[None]:
         deadline = time.monotonic() + timeout
         with self._lock:
             # A callback does not fail for a lost partition, whose own on_revoke is yet to come.
@@ -490,6 +490,11 @@ class ConsumerCore(Source):
             yield from self._send_commit()
             with self._lock:
                 due = [owned for owned, goal in goals.items() if owned.committed < min(goal, self._assignment.goal_of(owned))]
+            for owned in [owned for owned in due if skips_lost and owned.is_lost]:
+                LOG.warning("The consumer of group %r closes after it has lost %s, whose uncommitted records will be read again",
+                            self._group, owned.source)
+                del goals[owned]
+                due.remove(owned)
             if not due:
                 return
             for owned in due:
@@ -515,7 +520,8 @@ class ConsumerCore(Source):
             # After an error that the program has seen, or a transaction that is void, nothing can be committed.
             is_void = self._exactly_once and self._generation != self._member.generation
             if (self._member.is_running or self._member.failure) and not is_void:
-                yield from self._commit_due(min(self._connection.timeout, CLOSE_SECONDS))
+                # Exactly once, the results are lost with the partition, which the program must know.
+                yield from self._commit_due(min(self._connection.timeout, CLOSE_SECONDS), skips_lost=not self._exactly_once)
             self._is_closing = True
             for owned in list(self._told.values()):
                 yield from self._release(owned)

@@ -70,6 +70,11 @@ class Owned:
         return int(min(self.processed, self.seek_target))
 
     @property
+    def is_lost(self) -> bool:
+        """Whether no commit can succeed any more. The broker may refuse one before it says that the partition is gone."""
+        return self.is_gone or (self.refusal is not None and self.refusal.reason == "COMMIT_STALE")
+
+    @property
     def is_wanted(self) -> bool:
         """Whether the program may get its records now."""
         return self.is_open and self.session_id != 0 and not (self.is_paused or self.is_revoking or self.is_released)
