@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import java.util.HashSet;
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.Setting;
@@ -80,11 +81,12 @@ public record ControlParts(
     Map<String, String> sharedSettings() {
       Map<String, String> values = new HashMap<>();
       settings.forEach(setting -> values.put(setting.getName(), setting.getValue().strip()));
-      if (values.getOrDefault(Setting.KAFKA_LISTEN.key(), "off").equalsIgnoreCase("off")
-          || values.getOrDefault(Setting.KAFKA_ROUTE.key(), "").equalsIgnoreCase("proxy")) {
-        return Map.of();
+      Set<String> shared = new HashSet<>(Set.of(Setting.GROUP_EXPIRY_MS.key()));
+      if (!values.getOrDefault(Setting.KAFKA_LISTEN.key(), "off").equalsIgnoreCase("off")
+          && !values.getOrDefault(Setting.KAFKA_ROUTE.key(), "").equalsIgnoreCase("proxy")) {
+        shared.add(Setting.KAFKA_FIRST_NODE_ID.key());
       }
-      values.keySet().retainAll(Set.of(Setting.KAFKA_FIRST_NODE_ID.key()));
+      values.keySet().retainAll(shared);
       return values;
     }
   }

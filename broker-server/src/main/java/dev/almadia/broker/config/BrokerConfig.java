@@ -289,6 +289,7 @@ public record BrokerConfig(
    * @param maxConnectionsPerAddress connections from one address on the public or Kafka port; 0: no
    *     limit
    * @param segmentBytesPerSecond for compaction and for making segments; 0: no limit
+   * @param groupExpiryMs how long a consumer group may be idle before it is deleted; 0: for ever
    */
   public record Limits(
       int maxPartitions,
@@ -303,7 +304,14 @@ public record BrokerConfig(
       int maxConnections,
       int maxConnectionsPerAddress,
       long segmentBytesPerSecond,
-      int autoCreatePartitions) {
+      int autoCreatePartitions,
+      long groupExpiryMs) {
+    /** The constructor of version 0.5.0. */
+    public Limits(
+        int maxPartitions, int maxBatchBytes, int maxCallsPerConnection, int defaultReplicationFactor, long diskReserveBytes, long catchUpBytesPerSecond, int maxProducersPerPartition, int maxRecordIdsPerPartition, int transactionTimeoutMaxMs, int maxConnections, int maxConnectionsPerAddress, long segmentBytesPerSecond, int autoCreatePartitions) {
+      this(maxPartitions, maxBatchBytes, maxCallsPerConnection, defaultReplicationFactor, diskReserveBytes, catchUpBytesPerSecond, maxProducersPerPartition, maxRecordIdsPerPartition, transactionTimeoutMaxMs, maxConnections, maxConnectionsPerAddress, segmentBytesPerSecond, autoCreatePartitions, 0);
+    }
+
     /** The constructor of version 0.2.0. */
     public Limits(
         int maxPartitions,

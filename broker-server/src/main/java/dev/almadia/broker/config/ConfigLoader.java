@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.config;
 
+import com.google.common.primitives.Ints;
+import java.util.concurrent.TimeUnit;
+import java.util.TreeMap;
 import com.sun.management.OperatingSystemMXBean;
 import io.smallrye.config.PropertiesConfigSource;
 import io.smallrye.config.SmallRyeConfig;
@@ -27,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfigLoader {
   private static final long FULL_SIZES_MEBIBYTES = 2048;
+
+  /** Kafka's name for {@link Setting#GROUP_EXPIRY_MS}. */
+  private static final String RETENTION_MINUTES = "offsets.retention.minutes";
 
   private ConfigLoader() {}
 
@@ -67,7 +73,7 @@ public final class ConfigLoader {
     builder.withSources(new PropertiesConfigSource(defaults(memoryBytes), "default", 1));
     builder.withSources(new PropertiesConfigSource(others(environment), "environment", 2));
     if (file != null) {
-      Map<String, String> settings = ConfigFile.read(file);
+      Map<String, String> settings = translated(ConfigFile.read(file), file.toString());
       passOver(settings.keySet(), file, warnings);
       checkKeys(settings.keySet(), file.toString());
       builder.withSources(new PropertiesConfigSource(settings, file.toString(), 200));
@@ -75,10 +81,32 @@ public final class ConfigLoader {
     checkVariables(environment, warnings);
     builder.withSources(
         new PropertiesConfigSource(variables(environment), "environment variables", 300));
-    checkKeys(overrides.keySet(), "command line");
-    builder.withSources(new PropertiesConfigSource(overrides, "command line", 400));
+    Map<String, String> options = translated(overrides, "command line");
+    checkKeys(options.keySet(), "command line");
+    builder.withSources(new PropertiesConfigSource(options, "command line", 400));
     SmallRyeConfig config = builder.build();
     return ConfigValues.read(config);
+  }
+
+  /** The settings of one source, with ours in place of Kafka's. */
+  private static Map<String, String> translated(Map<String, String> settings, String source)
+      throws ConfigException {
+    Map<String, String> ours = new TreeMap<>(settings);
+    String text = ours.remove(RETENTION_MINUTES);
+    if (text == null) {
+      return ours;
+    }
+    Integer minutes = Ints.tryParse(text.strip());
+    if (minutes == null || minutes < 1) {
+      throw new ConfigException(
+          RETENTION_MINUTES + " in " + source + " must be a number from 1 to " + Integer.MAX_VALUE);
+    }
+    String key = Setting.GROUP_EXPIRY_MS.key();
+    if (ours.put(key, Long.toString(TimeUnit.MINUTES.toMillis(minutes))) != null) {
+      throw new ConfigException(
+          source + " has both " + RETENTION_MINUTES + " and " + key + "; remove one of them");
+    }
+    return ours;
   }
 
   /** Removes keys that may belong to a newer version, with a warning. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.config;
 
+import java.util.concurrent.TimeUnit;
 import dev.almadia.broker.config.BrokerConfig.LogFormat;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
@@ -390,7 +391,15 @@ final class ConfigValues {
         (int) number(Setting.MAX_CLIENT_CONNECTIONS, 0, 10_000_000),
         (int) number(Setting.MAX_CONNECTIONS_PER_ADDRESS, 0, 10_000_000),
         rate(Setting.SEGMENT_RATE),
-        (int) number(Setting.AUTO_CREATE_PARTITIONS, 0, 1_000));
+        (int) number(Setting.AUTO_CREATE_PARTITIONS, 0, 1_000), groupExpiryMs());
+  }
+
+  private long groupExpiryMs() throws ConfigException {
+    long expiryMs = number(Setting.GROUP_EXPIRY_MS, 0, TimeUnit.MINUTES.toMillis(Integer.MAX_VALUE));
+    if (expiryMs > 0 && expiryMs < 1_000) {
+      throw wrong(Setting.GROUP_EXPIRY_MS, "is below 1000 (0 keeps groups for ever)");
+    }
+    return expiryMs;
   }
 
   /** A rate so small that a single entry takes minutes would look like a replica that hangs. */

@@ -162,6 +162,10 @@ public enum Setting {
       "max-record-ids-per-partition",
       "200000",
       "record ids that each partition remembers, on topics with dedup.window"),
+  GROUP_EXPIRY_MS(
+      "group-expiry-ms",
+      "0",
+      "deletes a consumer group that has had no members and no commit for this long; 0 never does"),
   TRANSACTION_TIMEOUT_MAX_MS(
       "transaction-timeout-max-ms", "900000", "longest timeout that a transaction may ask for"),
   MAX_CALLS_PER_CONNECTION(
@@ -290,7 +294,7 @@ public enum Setting {
       case CERTS, INSECURE, ADMINS, BROKER_NAMES, METRICS_OPEN -> true;
       case JWT_ISSUER, JWT_AUDIENCE, JWT_KEYS, JWT_CONSOLE_CLIENT -> true;
       case JWT_SCOPE, JWT_GROUPS_CLAIM, JWT_CA -> true;
-      case DISK_STALL_LIMIT_MS, SCHEMA_MEMORY_BYTES -> true;
+      case GROUP_EXPIRY_MS, DISK_STALL_LIMIT_MS, SCHEMA_MEMORY_BYTES -> true;
       case MAX_CLIENT_CONNECTIONS, MAX_CONNECTIONS_PER_ADDRESS, REBUILD_AFTER_MS -> true;
       case KAFKA_LISTEN, KAFKA_ADVERTISE, KAFKA_ROUTE, KAFKA_AUTO_CREATE_PARTITIONS -> true;
       case KAFKA_FIRST_NODE_ID,

@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
+import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.coordinator.core.GroupExpiry;
+import java.time.Instant;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
@@ -52,6 +59,8 @@ import org.jspecify.annotations.Nullable;
  * any thread; a coordinator's state is used only on its shard thread.
  */
 final class LocalCoordinators implements CoordinatorMachines.Events {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalCoordinators.class);
+
   /** Interval between reconciliations while nothing changes. */
   private static final long RECONCILE_MS = 200;
 
@@ -75,6 +84,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   static final int OVERHEAD_BYTES = 64;
 
   private final BrokerContext broker;
+  private final long groupExpiryMs;
   private final CoordinatorMachines machines;
   private final CoordinatorCommands commands;
 
@@ -85,7 +95,8 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   private KafkaConfirmations confirmations =
       (sender, participant, index) -> Async.refused(noLeader(participant).error());
 
-  LocalCoordinators(BrokerContext broker, CoordinatorMachines machines) {
+  LocalCoordinators(BrokerContext broker, CoordinatorMachines machines, long groupExpiryMs) {
+    this.groupExpiryMs = groupExpiryMs;
     this.broker = broker;
     this.machines = machines;
     this.commands = new CoordinatorCommands(broker);
@@ -159,7 +170,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
               public void onSettled() {
                 CoordinatorMachine seen = machine;
                 if (seen != null && active.get(coordinator.raftGroupId()) == coordinator) {
-                  act(coordinator, seen, new GroupReconciler.Now(nowMs(), sinceEpochMs));
+                  act(coordinator, seen, new GroupReconciler.Now(nowMs(), sinceEpochMs, expiry()));
                 }
               }
 
@@ -178,11 +189,27 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
             });
   }
 
+  private GroupExpiry expiry() {
+    return groupExpiryMs > 0 && Features.isUsed(Feature.GROUP_EXPIRY, broker.image())
+        ? new GroupExpiry(groupExpiryMs, broker.agingMillis(groupExpiryMs))
+        : GroupExpiry.OFF;
+  }
+
+  private void logExpiry(GroupCommand command, GroupResult result) {
+    if (result.getExpired()) {
+      LOG.info(
+          "Group '{}' has expired with its offsets. It had no members and no commit since {}, and group-expiry-ms is {}",
+          SafeText.of(command.getGroup()),
+          Instant.ofEpochMilli(command.getExpire().getIdleSinceMs()),
+          groupExpiryMs);
+    }
+  }
+
   private void act(
       ActiveCoordinator coordinator, CoordinatorMachine machine, GroupReconciler.Now now) {
     for (GroupCommand command : coordinator.turn(machine, broker.image(), now)) {
       // A refused command lost to another change, which triggers a new reconciliation.
-      Async.detach(append(coordinator.raftGroupId(), command));
+      Async.detach(append(coordinator.raftGroupId(), command).thenAccept(result -> logExpiry(command, result)));
     }
     expireKafkaMembers(coordinator, coordinator.kafka(machine));
     expireTransactions(coordinator.raftGroupId(), machine, now);
@@ -319,7 +346,8 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
     return commands.propose(
         coordinator,
         command.getSerializedSize(),
-        (machine, nowMs) -> command.toBuilder().setTimeMs(nowMs).build());
+        // An idle mark is compared with the time that the brokers agree on, not with this machine's.
+        (machine, nowMs) -> command.toBuilder().setTimeMs(command.hasExpire() ? broker.wallMillis() : nowMs).build());
   }
 
   /** Answers as soon as the group's revision differs from the one in the request. */

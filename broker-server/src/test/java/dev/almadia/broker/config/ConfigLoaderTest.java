@@ -35,6 +35,22 @@ class ConfigLoaderTest {
   }
 
   @Test
+  void kafkasRetentionOfOffsetsSetsTheExpiryOfGroups() throws Exception {
+    Path file = Files.writeString(folder.resolve("a.yaml"), "offsets.retention.minutes: 10080\n");
+
+    assertThat(ConfigLoader.load(null, LEAST, Map.of()).limits().groupExpiryMs()).isZero();
+    assertThat(ConfigLoader.load(file, LEAST, Map.of()).limits().groupExpiryMs())
+        .isEqualTo(604_800_000);
+    assertThat(ConfigLoader.load(file, with("group-expiry-ms", "0"), Map.of()).limits().groupExpiryMs())
+        .isZero();
+    assertThatThrownBy(() -> ConfigLoader.load(null, with("offsets.retention.minutes", "-1"), Map.of()))
+        .hasMessageContaining("offsets.retention.minutes in command line must be a number");
+    Files.writeString(file, "offsets.retention.minutes: 1\ngroup-expiry-ms: 0\n");
+    assertThatThrownBy(() -> ConfigLoader.load(file, LEAST, Map.of()))
+        .hasMessageContaining("has both");
+  }
+
+  @Test
   void aBrokerThatInitialBrokersDoesNotNameJoinsThem() throws Exception {
     BrokerConfig config = ConfigLoader.load(null, with("initial-brokers", "2=b:1,3=c:1"), Map.of());
 

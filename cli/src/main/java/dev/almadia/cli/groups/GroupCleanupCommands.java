@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.groups;
 
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ExecutorService;
+import com.google.common.collect.Lists;
+import java.util.function.Predicate;
+import java.util.ArrayList;
 import com.google.protobuf.util.Timestamps;
 import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.Confirmation;
@@ -24,7 +31,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands that remove offsets which nobody needs. Offsets never expire by themselves. */
+/** The commands that remove offsets which nobody needs. By default, offsets never expire. */
 final class GroupCleanupCommands {
   private GroupCleanupCommands() {}
 
@@ -38,6 +45,12 @@ final class GroupCleanupCommands {
         ""
       })
   static final class Prune extends AdminCommand {
+    /** Calls in flight. Each deletion waits for a disk, and there may be 100,000 of them. */
+    private static final int CALLS = 16;
+
+    /** A listing's idle time is up to a round of measurements old, so only a long one is taken. */
+    private static final long LISTED_IDLE_MS_MIN = Duration.ofDays(1).toMillis();
+
     @Mixin private DryRunOption planned;
 
     @Option(
@@ -59,12 +72,13 @@ final class GroupCleanupCommands {
       GroupAdmin groups = admin.groups();
       long beforeMs = System.currentTimeMillis() - idleFor.toMillis();
       List<GroupSummary> idle =
-          groups.list(filter).stream()
-              .filter(
-                  one ->
-                      one.getState() == GroupState.GROUP_STATE_EMPTY
-                          && isIdle(groups, one.getGroup(), beforeMs))
-              .toList();
+          select(
+              admin.monitoring().groups(filter),
+              one ->
+                  one.getState() == GroupState.GROUP_STATE_EMPTY
+                      && (one.getLag().getIdleMs() >= Math.max(idleFor.toMillis(), LISTED_IDLE_MS_MIN)
+                          || isIdle(groups, one.getGroup(), beforeMs)))
+              .stream().map(one -> one.toBuilder().clearLag().build()).toList();
       output()
           .list(
               ListGroupsResponse.newBuilder().addAllGroups(idle).build(),
@@ -82,12 +96,33 @@ final class GroupCleanupCommands {
             "prune",
             "deleting " + count + " needs --yes");
       }
-      int deleted = 0;
-      for (GroupSummary one : idle) {
-        deleted += deleteIfIdle(groups, one.getGroup(), beforeMs) ? 1 : 0;
-      }
+      int deleted = select(idle, one -> deleteIfIdle(groups, one.getGroup(), beforeMs)).size();
       console.say("deleted " + Units.count(deleted, "group"));
       return ExitCode.OK;
+    }
+
+    /** The groups for which the call returns true, in their order. The first failure ends it. */
+    private static List<GroupSummary> select(List<GroupSummary> all, Predicate<GroupSummary> call) {
+      ExecutorService threads = Executors.newFixedThreadPool(CALLS);
+      try {
+        List<GroupSummary> selected = new ArrayList<>();
+        for (List<GroupSummary> part : Lists.partition(all, 8 * CALLS)) {
+          List<CompletableFuture<Boolean>> answers =
+              part.stream()
+                  .map(one -> CompletableFuture.supplyAsync(() -> call.test(one), threads))
+                  .toList();
+          for (int place = 0; place < part.size(); place++) {
+            if (answers.get(place).join()) {
+              selected.add(part.get(place));
+            }
+          }
+        }
+        return selected;
+      } catch (CompletionException e) {
+        throw e.getCause() instanceof RuntimeException failure ? failure : e;
+      } finally {
+        threads.shutdownNow();
+      }
     }
 
     private static boolean isIdle(GroupAdmin groups, String name, long beforeMs) {

@@ -271,11 +271,12 @@ final class GroupTables {
     Table table = new Table("GROUP", "STATE", "MEMBERS", LAG, "OLDEST", "NOTE");
     for (GroupSummary one : groups) {
       LagSummary lag = one.getLag();
+      boolean isKnown = one.hasLag() && (lag.getUnknownPartitions() == 0 || lag.getUnknownPartitions() < one.getPartitions());
       table.row(
           one.getGroup(),
           state(one),
           one.getMembers(),
-          one.hasLag() ? Units.count(lag.getRecords()) : "-",
+          isKnown ? Units.count(lag.getRecords()) : "-",
           lag.getRecords() > 0 ? Units.seconds(lag.getTimeMs() / 1_000) : "-",
           one.hasLag() ? noteOn(lag) : "not measured yet");
     }

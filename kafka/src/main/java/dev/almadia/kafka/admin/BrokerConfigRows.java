@@ -6,6 +6,7 @@ import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
+import java.util.concurrent.TimeUnit;
 import com.google.common.collect.Lists;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
@@ -36,6 +37,7 @@ final class BrokerConfigRows {
             row("log.dirs", LIST, config.data().toAbsolutePath()),
             row("node.id", INT, cluster.nodeId()),
             row("num.partitions", INT, config.kafka().defaultPartitions()),
+            row("offsets.retention.minutes", INT, retentionMinutes(config.limits().groupExpiryMs())),
             row("transaction.max.timeout.ms", INT, config.kafka().transactionTimeoutMsMax()));
     for (ConfigDef.ConfigKey key : TopicConfigKeys.all()) {
       ConfigRow.Fallback usual = TopicConfigKeys.fallbackOf(key.name);
@@ -51,6 +53,11 @@ final class BrokerConfigRows {
       }
     }
     return rows;
+  }
+
+  /** Kafka has no value for "never", so its operators use the largest one. */
+  private static long retentionMinutes(long expiryMs) {
+    return expiryMs == 0 ? Integer.MAX_VALUE : Math.max(1, TimeUnit.MILLISECONDS.toMinutes(expiryMs));
   }
 
   private static ConfigRow row(String name, ConfigDef.Type type, Object value) {

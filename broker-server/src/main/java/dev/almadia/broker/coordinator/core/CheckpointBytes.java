@@ -37,6 +37,9 @@ final class CheckpointBytes {
   /** The round of a copied offset, with its tag. */
   private static final int ROUND_BYTES = 11;
 
+  /** The time since which a group is idle, with its tag. */
+  static final int IDLE_MARK_BYTES = 12;
+
   private CheckpointBytes() {}
 
   /** A group without members and partitions. */

@@ -44,6 +44,9 @@ final class ConsumerGroup implements StoredGroup {
   /** End of the pause, milliseconds since 1970; 0 if not paused, Long.MAX_VALUE if endless. */
   private long pausedUntilMs;
 
+  /** The mark of {@link GroupExpiry}, milliseconds since 1970; 0 if it has none. */
+  private long idleSinceMs;
+
   /** Creation time, milliseconds since 1970. */
   private final long createTimeMs;
 
@@ -93,6 +96,7 @@ final class ConsumerGroup implements StoredGroup {
     metadataRevision = kept.getMetadataRevision();
     nativeProtocol = new NativeProtocol(offsets, sessionIds, index -> this.revision = index);
     pausedUntilMs = kept.getPausedUntilMs();
+    idleSinceMs = kept.getIdleSinceMs();
     classic = ClassicProtocol.of(kept.getKafka());
     resets.addAll(kept.getResetsList());
     held.restore(kept.getHeldList());
@@ -151,6 +155,22 @@ final class ConsumerGroup implements StoredGroup {
     return memberCount() == 0 && offsets.size() == 0 && held.isEmpty() && !isConfigured();
   }
 
+  /** A config outlives an expiry, so a group that has only that is not idle. */
+  boolean mayExpire() {
+    return memberCount() == 0
+        && held.isEmpty()
+        && pausedUntilMs == 0
+        && (offsets.size() > 0 || !isConfigured());
+  }
+
+  long idleSinceMs() {
+    return idleSinceMs;
+  }
+
+  void markIdle(long sinceMs) {
+    idleSinceMs = sinceMs;
+  }
+
   boolean isPackable() {
     return memberCount() == 0 && held.isEmpty() && memberHeapBytes() <= PACKED_HISTORY_BYTES_MAX;
   }
@@ -176,7 +196,7 @@ final class ConsumerGroup implements StoredGroup {
     return offsets;
   }
 
-  private boolean isConfigured() {
+  boolean isConfigured() {
     return config.getSerializedSize() > 0;
   }
 
@@ -227,6 +247,7 @@ final class ConsumerGroup implements StoredGroup {
   /** An upper bound of its size in a checkpoint. It walks only the two short histories. */
   long bytes() {
     return CheckpointBytes.ofGroup(name)
+        + (idleSinceMs == 0 ? 0 : CheckpointBytes.IDLE_MARK_BYTES)
         + offsets.bytes()
         + starts.heapBytes()
         + held.bytes()
@@ -309,7 +330,7 @@ final class ConsumerGroup implements StoredGroup {
     GroupRecord.Builder group =
         nativeProtocol.addTo(head()).addAllResets(resets).addAllHeld(held.all()).setOwner(owner);
     group.addAllSubscriptionStarts(starts.records());
-    group.setRemembersSince(starts.since());
+    group.setRemembersSince(starts.since()).setIdleSinceMs(idleSinceMs);
     return classic.generation().getSerializedSize() == 0
         ? group
         : group.setKafka(classic.generation());

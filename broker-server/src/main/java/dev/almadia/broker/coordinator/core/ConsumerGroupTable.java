@@ -123,6 +123,9 @@ final class ConsumerGroupTable {
         () -> {
           ConsumerGroup group = groups.find(command.getGroup());
           boolean hadConsumers = group != null && group.nativeProtocol().hasConsumers();
+          if (group != null && !command.hasExpire() && !command.hasForgetTopics()) {
+            group.markIdle(0);
+          }
           GroupResult result = dispatch(index, command);
           if (group != null && hadConsumers && group.revision() == index && !command.hasKafka()) {
             new ConsumerProtocol(group).raiseEpoch(index);
@@ -214,6 +217,7 @@ final class ConsumerGroupTable {
       case COPY -> CopiedOffsets.apply(this, index, command);
       case REMOVE -> remove(group, index, command);
       case DROP -> drop(group, name);
+      case EXPIRE -> GroupResult.newBuilder().setExpired(maybeExpire(group, index, command)).build();
       case PAUSE -> {
         if (group == null) {
           yield refused(GroupErrors.groupNotFound(name));
@@ -329,6 +333,29 @@ final class ConsumerGroupTable {
     return GroupResult.getDefaultInstance();
   }
 
+  /** Applies a step of {@link GroupExpiry}, and returns whether the group has expired. */
+  private boolean maybeExpire(@Nullable ConsumerGroup group, long index, GroupCommand command) {
+    if (group == null
+        || !group.mayExpire()
+        || group.idleSinceMs() != command.getExpire().getIdleSinceMs()) {
+      return false;
+    }
+    if (group.idleSinceMs() == 0) {
+      group.markIdle(command.getTimeMs());
+      return false;
+    }
+    groups.remove(group.name());
+    if (group.isConfigured()) {
+      ConsumerGroup rest =
+          new ConsumerGroup(
+              group.name(), index, command.getTimeMs(), group.metadataRevision(), groups::nextSessionId);
+      rest.configure(group.config(), index);
+      rest.passTo(group.owner());
+      groups.put(rest);
+    }
+    return true;
+  }
+
   private GroupResult drop(@Nullable ConsumerGroup group, String name) {
     if (group == null) {
       return refused(GroupErrors.groupNotFound(name));
@@ -379,6 +406,7 @@ final class ConsumerGroupTable {
     Decision<ConsumerGroup> found = committingGroup(index, command);
     Decision<Ok> verdict = found.then(group -> compare(group, commit));
     if (!verdict.isRefused()) {
+      found.value().markIdle(0);
       commit
           .getOffsetsList()
           .forEach(offset -> found.value().offsets().commit(offset, command.getTimeMs()));

@@ -84,6 +84,7 @@ final class GroupGrowth {
           RELEASE,
           PAUSE,
           DROP,
+          EXPIRE,
           FORGET_TOPICS,
           COMMIT_TRANSACTION,
           DELETE_PRODUCERS,

@@ -63,6 +63,7 @@ public final class GroupReconciler {
   private @Nullable String sweptName;
 
   private boolean isSweepWanted;
+  private long nextExpiryCheckMs = Long.MIN_VALUE;
   private long nextSweepStepMs = Long.MIN_VALUE;
 
   /** Timers of each group that has members or a deadline. */
@@ -91,8 +92,13 @@ public final class GroupReconciler {
    *
    * @param monotonicMs of a clock that is never set; all deadlines but those of pauses go by it
    * @param sinceEpochMs milliseconds since 1970; pauses end by it
+   * @param expiry has the time by which idle groups expire
    */
-  public record Now(long monotonicMs, long sinceEpochMs) {}
+  public record Now(long monotonicMs, long sinceEpochMs, GroupExpiry expiry) {
+    public Now(long monotonicMs, long sinceEpochMs) {
+      this(monotonicMs, sinceEpochMs, GroupExpiry.OFF);
+    }
+  }
 
   /** The time at which a group is checked even if it did not change. */
   private record Due(long atMs, String group) {}
@@ -133,6 +139,10 @@ public final class GroupReconciler {
       machine.groups().unpacked().forEach(group -> changed.add(group.name()));
     }
     isSweepWanted |= hasNewTopics;
+    if (now.expiry().isOn() && now.monotonicMs() >= nextExpiryCheckMs) {
+      nextExpiryCheckMs = now.monotonicMs() + now.expiry().checkIntervalMs();
+      isSweepWanted = true;
+    }
     sweep(machine.groups(), now.monotonicMs());
     topics = image.topics();
     accessRevision = image.access().revision();
@@ -167,6 +177,9 @@ public final class GroupReconciler {
         timersByGroup.remove(name);
       }
     }
+    // Classic members that are still joining are not in the replicated state yet.
+    commands.removeIf(
+        command -> command.hasExpire() && machine.table().usage().hasLedMembers(command.getGroup()));
     return commands;
   }
 

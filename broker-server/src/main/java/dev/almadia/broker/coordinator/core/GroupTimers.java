@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.internal.v1.ExpireGroup;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.AssignPartitions;
@@ -101,6 +102,10 @@ final class GroupTimers {
     checkRevocations(group, now.monotonicMs(), wanted);
     checkPause(group, now, wanted);
     checkAbandoned(group, now.monotonicMs(), wanted);
+    ExpireGroup expiry = now.expiry().decide(group, image, now.sinceEpochMs());
+    if (expiry != null) {
+      wanted.add(command(group).setExpire(expiry).build());
+    }
     if (!isPlanned(group, topics)) {
       if (image.revision() < group.nativeProtocol().assignedMetadataRevision()) {
         // The local metadata lags, so an unknown topic may still exist.
