@@ -21,9 +21,7 @@ import dev.almadia.internal.v1.CatalogTopic;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.v1.PartitionSource;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -63,6 +61,7 @@ final class CatalogContent {
             .setTimeMs(nowMs)
             .setAccess(image.access().asChange())
             .addAllGroups(before.getGroupsList())
+            .addAllPackedGroups(before.getPackedGroupsList())
             .addAllQueueGroups(QueueBackups.of(image, before));
     if (before.hasRegistry()) {
       catalog.setRegistry(before.getRegistry());
@@ -138,18 +137,20 @@ final class CatalogContent {
             (consumers, queueGroups) ->
                 before.toBuilder()
                     .clearGroups()
-                    .addAllGroups(consumers)
+                    .addAllGroups(consumers.getGroupsList())
+                    .clearPackedGroups()
+                    .addAllPackedGroups(consumers.getPackedGroupsList())
                     .clearQueueGroups()
                     .addAllQueueGroups(queueGroups)
                     .build());
   }
 
   /** Reads the groups one by one. While a coordinator is down, the last offsets stay. */
-  private CompletableFuture<List<CatalogGroup>> readGroups(Catalog before) {
+  private CompletableFuture<Catalog> readGroups(Catalog before) {
     if (broker.image().topic(TopicNames.GROUPS) == null) {
-      return CompletableFuture.completedFuture(List.of());
+      return CompletableFuture.completedFuture(Catalog.getDefaultInstance());
     }
-    List<CatalogGroup> found = new ArrayList<>();
+    SavedGroups found = new SavedGroups(Features.isUsed(Feature.GROUP_EXPIRY, broker.image()));
     CompletableFuture<?> reading =
         groups
             .readAll(0, null)
@@ -171,7 +172,7 @@ final class CatalogContent {
                                             .map(CatalogContent::offsetsOf)
                                             .filter(group -> group.getOffsetsCount() > 0)
                                             .forEach(found::add))));
-    return Async.orElse(reading.thenApply(ok -> found), before.getGroupsList());
+    return Async.orElse(reading.thenApply(ok -> found.build()), before);
   }
 
   private static CatalogGroup offsetsOf(GroupRecord group) {

@@ -177,7 +177,7 @@ public final class ClusterRestore {
                       .setSchemas(registry.newSchemas())
                       .setHistory(cluster.history())
                       .addAllHistories(histories())
-                      .setGroups(catalog.getGroupsCount())
+                      .setGroups(SavedGroups.countOf(catalog))
                       .setQueueGroups(catalog.getQueueGroupsCount())
                       .setSecurityWasEnforced(
                           catalog.getAccess().getMode() == SecurityMode.SECURITY_MODE_ENFORCED
@@ -252,6 +252,13 @@ public final class ClusterRestore {
           .thenCompose(ok -> restoreAccess())
           .thenCompose(ok -> Async.inTurn(context, plans, this::create))
           .thenCompose(ok -> Async.inTurn(context, topics, this::awaitEnds))
+          .thenCompose(
+              ok ->
+                  Async.inTurn(
+                      context,
+                      catalog.getPackedGroupsList(),
+                      part ->
+                          Async.inTurn(context, SavedGroups.unpack(part), this::restoreOffsets)))
           .thenCompose(ok -> Async.inTurn(context, catalog.getGroupsList(), this::restoreOffsets))
           .thenRun(() -> CallRights.check(call).require())
           .thenCompose(ok -> QueueBackups.restore(context, catalog, ends));

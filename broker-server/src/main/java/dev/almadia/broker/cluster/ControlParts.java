@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import java.util.HashSet;
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.Setting;
@@ -14,6 +13,7 @@ import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.peer.PeerAddresses;
 import dev.almadia.v1.BrokerSetting;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

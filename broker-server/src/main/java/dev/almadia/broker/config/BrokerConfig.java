@@ -308,8 +308,34 @@ public record BrokerConfig(
       long groupExpiryMs) {
     /** The constructor of version 0.5.0. */
     public Limits(
-        int maxPartitions, int maxBatchBytes, int maxCallsPerConnection, int defaultReplicationFactor, long diskReserveBytes, long catchUpBytesPerSecond, int maxProducersPerPartition, int maxRecordIdsPerPartition, int transactionTimeoutMaxMs, int maxConnections, int maxConnectionsPerAddress, long segmentBytesPerSecond, int autoCreatePartitions) {
-      this(maxPartitions, maxBatchBytes, maxCallsPerConnection, defaultReplicationFactor, diskReserveBytes, catchUpBytesPerSecond, maxProducersPerPartition, maxRecordIdsPerPartition, transactionTimeoutMaxMs, maxConnections, maxConnectionsPerAddress, segmentBytesPerSecond, autoCreatePartitions, 0);
+        int maxPartitions,
+        int maxBatchBytes,
+        int maxCallsPerConnection,
+        int defaultReplicationFactor,
+        long diskReserveBytes,
+        long catchUpBytesPerSecond,
+        int maxProducersPerPartition,
+        int maxRecordIdsPerPartition,
+        int transactionTimeoutMaxMs,
+        int maxConnections,
+        int maxConnectionsPerAddress,
+        long segmentBytesPerSecond,
+        int autoCreatePartitions) {
+      this(
+          maxPartitions,
+          maxBatchBytes,
+          maxCallsPerConnection,
+          defaultReplicationFactor,
+          diskReserveBytes,
+          catchUpBytesPerSecond,
+          maxProducersPerPartition,
+          maxRecordIdsPerPartition,
+          transactionTimeoutMaxMs,
+          maxConnections,
+          maxConnectionsPerAddress,
+          segmentBytesPerSecond,
+          autoCreatePartitions,
+          0);
     }
 
     /** The constructor of version 0.2.0. */

@@ -2,8 +2,6 @@
 package dev.almadia.broker.config;
 
 import com.google.common.primitives.Ints;
-import java.util.concurrent.TimeUnit;
-import java.util.TreeMap;
 import com.sun.management.OperatingSystemMXBean;
 import io.smallrye.config.PropertiesConfigSource;
 import io.smallrye.config.SmallRyeConfig;
@@ -16,6 +14,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

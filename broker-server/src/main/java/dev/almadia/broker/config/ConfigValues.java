@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.config;
 
-import java.util.concurrent.TimeUnit;
 import dev.almadia.broker.config.BrokerConfig.LogFormat;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
@@ -25,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -391,11 +391,13 @@ final class ConfigValues {
         (int) number(Setting.MAX_CLIENT_CONNECTIONS, 0, 10_000_000),
         (int) number(Setting.MAX_CONNECTIONS_PER_ADDRESS, 0, 10_000_000),
         rate(Setting.SEGMENT_RATE),
-        (int) number(Setting.AUTO_CREATE_PARTITIONS, 0, 1_000), groupExpiryMs());
+        (int) number(Setting.AUTO_CREATE_PARTITIONS, 0, 1_000),
+        groupExpiryMs());
   }
 
   private long groupExpiryMs() throws ConfigException {
-    long expiryMs = number(Setting.GROUP_EXPIRY_MS, 0, TimeUnit.MINUTES.toMillis(Integer.MAX_VALUE));
+    long expiryMs =
+        number(Setting.GROUP_EXPIRY_MS, 0, TimeUnit.MINUTES.toMillis(Integer.MAX_VALUE));
     if (expiryMs > 0 && expiryMs < 1_000) {
       throw wrong(Setting.GROUP_EXPIRY_MS, "is below 1000 (0 keeps groups for ever)");
     }

@@ -31,7 +31,8 @@ public final class GroupServices {
       ControlParts parts,
       CoordinatorMachines machines,
       CoordinatorTopic topic,
-      PositionLookup offsets, long groupExpiryMs) {
+      PositionLookup offsets,
+      long groupExpiryMs) {
     local = new LocalCoordinators(parts.context(), machines, groupExpiryMs);
     lagWatch = new LagWatch(parts.context(), local, new GroupLags(offsets), parts.load());
     calls = new Coordinators(parts, local, lagWatch, topic, Hop.PROXY);

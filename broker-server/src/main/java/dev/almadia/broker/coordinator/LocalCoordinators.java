@@ -1,15 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator;
 
-import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.core.SafeText;
-import dev.almadia.broker.coordinator.core.GroupExpiry;
-import java.time.Instant;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.coordinator.core.GroupErrors;
+import dev.almadia.broker.coordinator.core.GroupExpiry;
 import dev.almadia.broker.coordinator.core.GroupReconciler;
 import dev.almadia.broker.coordinator.core.TransactionTable;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
@@ -17,7 +11,10 @@ import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.produce.KafkaConfirmations;
@@ -45,6 +42,7 @@ import dev.almadia.raft.shard.ProposalFailure;
 import dev.almadia.raft.shard.ReadCallback;
 import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.v1.ErrorReason;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,6 +51,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Serves the coordinators that this broker leads, and runs their reconcilers. Calls may arrive on
@@ -209,7 +209,9 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
       ActiveCoordinator coordinator, CoordinatorMachine machine, GroupReconciler.Now now) {
     for (GroupCommand command : coordinator.turn(machine, broker.image(), now)) {
       // A refused command lost to another change, which triggers a new reconciliation.
-      Async.detach(append(coordinator.raftGroupId(), command).thenAccept(result -> logExpiry(command, result)));
+      Async.detach(
+          append(coordinator.raftGroupId(), command)
+              .thenAccept(result -> logExpiry(command, result)));
     }
     expireKafkaMembers(coordinator, coordinator.kafka(machine));
     expireTransactions(coordinator.raftGroupId(), machine, now);
@@ -346,8 +348,12 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
     return commands.propose(
         coordinator,
         command.getSerializedSize(),
-        // An idle mark is compared with the time that the brokers agree on, not with this machine's.
-        (machine, nowMs) -> command.toBuilder().setTimeMs(command.hasExpire() ? broker.wallMillis() : nowMs).build());
+        // An idle mark is compared with the time that the brokers agree on, not with this
+        // machine's.
+        (machine, nowMs) ->
+            command.toBuilder()
+                .setTimeMs(command.hasExpire() ? broker.wallMillis() : nowMs)
+                .build());
   }
 
   /** Answers as soon as the group's revision differs from the one in the request. */

@@ -88,7 +88,12 @@ public final class BrokerServices implements AutoCloseable {
     kafkaAdmin = new KafkaAdminCalls(parts);
     CoordinatorTopic coordinators = new CoordinatorTopic(parts);
     groups =
-        new GroupServices(parts, running.coordinatorMachines(), coordinators, data.offsetLookup(), config.limits().groupExpiryMs());
+        new GroupServices(
+            parts,
+            running.coordinatorMachines(),
+            coordinators,
+            data.offsetLookup(),
+            config.limits().groupExpiryMs());
     transactions =
         new TransactionServices(
             leaders,

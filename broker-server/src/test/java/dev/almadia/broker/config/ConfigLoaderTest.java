@@ -41,9 +41,13 @@ class ConfigLoaderTest {
     assertThat(ConfigLoader.load(null, LEAST, Map.of()).limits().groupExpiryMs()).isZero();
     assertThat(ConfigLoader.load(file, LEAST, Map.of()).limits().groupExpiryMs())
         .isEqualTo(604_800_000);
-    assertThat(ConfigLoader.load(file, with("group-expiry-ms", "0"), Map.of()).limits().groupExpiryMs())
+    assertThat(
+            ConfigLoader.load(file, with("group-expiry-ms", "0"), Map.of())
+                .limits()
+                .groupExpiryMs())
         .isZero();
-    assertThatThrownBy(() -> ConfigLoader.load(null, with("offsets.retention.minutes", "-1"), Map.of()))
+    assertThatThrownBy(
+            () -> ConfigLoader.load(null, with("offsets.retention.minutes", "-1"), Map.of()))
         .hasMessageContaining("offsets.retention.minutes in command line must be a number");
     Files.writeString(file, "offsets.retention.minutes: 1\ngroup-expiry-ms: 0\n");
     assertThatThrownBy(() -> ConfigLoader.load(file, LEAST, Map.of()))

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.groups;
 
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ExecutorService;
 import com.google.common.collect.Lists;
-import java.util.function.Predicate;
-import java.util.ArrayList;
 import com.google.protobuf.util.Timestamps;
 import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.Confirmation;
@@ -23,8 +17,14 @@ import dev.almadia.v1.GroupState;
 import dev.almadia.v1.GroupSummary;
 import dev.almadia.v1.ListGroupsResponse;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -73,12 +73,15 @@ final class GroupCleanupCommands {
       long beforeMs = System.currentTimeMillis() - idleFor.toMillis();
       List<GroupSummary> idle =
           select(
-              admin.monitoring().groups(filter),
-              one ->
-                  one.getState() == GroupState.GROUP_STATE_EMPTY
-                      && (one.getLag().getIdleMs() >= Math.max(idleFor.toMillis(), LISTED_IDLE_MS_MIN)
-                          || isIdle(groups, one.getGroup(), beforeMs)))
-              .stream().map(one -> one.toBuilder().clearLag().build()).toList();
+                  admin.monitoring().groups(filter),
+                  one ->
+                      one.getState() == GroupState.GROUP_STATE_EMPTY
+                          && (one.getLag().getIdleMs()
+                                  >= Math.max(idleFor.toMillis(), LISTED_IDLE_MS_MIN)
+                              || isIdle(groups, one.getGroup(), beforeMs)))
+              .stream()
+              .map(one -> one.toBuilder().clearLag().build())
+              .toList();
       output()
           .list(
               ListGroupsResponse.newBuilder().addAllGroups(idle).build(),

@@ -271,7 +271,10 @@ final class GroupTables {
     Table table = new Table("GROUP", "STATE", "MEMBERS", LAG, "OLDEST", "NOTE");
     for (GroupSummary one : groups) {
       LagSummary lag = one.getLag();
-      boolean isKnown = one.hasLag() && (lag.getUnknownPartitions() == 0 || lag.getUnknownPartitions() < one.getPartitions());
+      boolean isKnown =
+          one.hasLag()
+              && (lag.getUnknownPartitions() == 0
+                  || lag.getUnknownPartitions() < one.getPartitions());
       table.row(
           one.getGroup(),
           state(one),

@@ -6,12 +6,12 @@ import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
-import java.util.concurrent.TimeUnit;
 import com.google.common.collect.Lists;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.kafka.api.ClusterView;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
@@ -37,7 +37,10 @@ final class BrokerConfigRows {
             row("log.dirs", LIST, config.data().toAbsolutePath()),
             row("node.id", INT, cluster.nodeId()),
             row("num.partitions", INT, config.kafka().defaultPartitions()),
-            row("offsets.retention.minutes", INT, retentionMinutes(config.limits().groupExpiryMs())),
+            row(
+                "offsets.retention.minutes",
+                INT,
+                retentionMinutes(config.limits().groupExpiryMs())),
             row("transaction.max.timeout.ms", INT, config.kafka().transactionTimeoutMsMax()));
     for (ConfigDef.ConfigKey key : TopicConfigKeys.all()) {
       ConfigRow.Fallback usual = TopicConfigKeys.fallbackOf(key.name);
@@ -57,7 +60,9 @@ final class BrokerConfigRows {
 
   /** Kafka has no value for "never", so its operators use the largest one. */
   private static long retentionMinutes(long expiryMs) {
-    return expiryMs == 0 ? Integer.MAX_VALUE : Math.max(1, TimeUnit.MILLISECONDS.toMinutes(expiryMs));
+    return expiryMs == 0
+        ? Integer.MAX_VALUE
+        : Math.max(1, TimeUnit.MILLISECONDS.toMinutes(expiryMs));
   }
 
   private static ConfigRow row(String name, ConfigDef.Type type, Object value) {

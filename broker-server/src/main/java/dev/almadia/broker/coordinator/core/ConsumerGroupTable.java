@@ -217,7 +217,8 @@ final class ConsumerGroupTable {
       case COPY -> CopiedOffsets.apply(this, index, command);
       case REMOVE -> remove(group, index, command);
       case DROP -> drop(group, name);
-      case EXPIRE -> GroupResult.newBuilder().setExpired(maybeExpire(group, index, command)).build();
+      case EXPIRE ->
+          GroupResult.newBuilder().setExpired(maybeExpire(group, index, command)).build();
       case PAUSE -> {
         if (group == null) {
           yield refused(GroupErrors.groupNotFound(name));
@@ -348,7 +349,11 @@ final class ConsumerGroupTable {
     if (group.isConfigured()) {
       ConsumerGroup rest =
           new ConsumerGroup(
-              group.name(), index, command.getTimeMs(), group.metadataRevision(), groups::nextSessionId);
+              group.name(),
+              index,
+              command.getTimeMs(),
+              group.metadataRevision(),
+              groups::nextSessionId);
       rest.configure(group.config(), index);
       rest.passTo(group.owner());
       groups.put(rest);

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * has left, and a commit or a join that overtakes the second entry wins.
  *
  * @param limitMs how long a group may be idle; 0 if groups do not expire
- * @param agingMs the time on which the brokers' clocks agree, milliseconds since 1970; 0 if that is unknown
+ * @param agingMs the time on which the brokers' clocks agree, milliseconds since 1970; 0 if that is
+ *     unknown
  */
 public record GroupExpiry(long limitMs, long agingMs) {
   public static final GroupExpiry OFF = new GroupExpiry(0, 0);

@@ -179,7 +179,8 @@ public final class GroupReconciler {
     }
     // Classic members that are still joining are not in the replicated state yet.
     commands.removeIf(
-        command -> command.hasExpire() && machine.table().usage().hasLedMembers(command.getGroup()));
+        command ->
+            command.hasExpire() && machine.table().usage().hasLedMembers(command.getGroup()));
     return commands;
   }
 

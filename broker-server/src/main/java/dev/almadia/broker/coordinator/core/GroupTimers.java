@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
-import dev.almadia.internal.v1.ExpireGroup;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.AssignPartitions;
+import dev.almadia.internal.v1.ExpireGroup;
 import dev.almadia.internal.v1.ForgetTopics;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupSource;

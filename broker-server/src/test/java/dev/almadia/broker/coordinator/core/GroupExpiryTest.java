@@ -5,8 +5,6 @@ import static dev.almadia.broker.coordinator.core.ToyCoordinator.GROUP;
 import static dev.almadia.broker.coordinator.core.ToyCoordinator.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
-import java.util.TreeMap;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -17,7 +15,9 @@ import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PauseDeliveries;
 import dev.almadia.v1.TopicConfig;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -162,16 +162,52 @@ class GroupExpiryTest {
 
   private void configure(TopicConfig.Builder config) {
     TopicImage before = orders();
-    TopicImage after = new TopicImage(before.name(), before.topicId(), before.replicationFactor(), config.build(), before.labels(), before.partitions(), before.revision(), before.changeRevision(), before.createTimeMs(), before.createdBy(), before.growths());
+    TopicImage after =
+        new TopicImage(
+            before.name(),
+            before.topicId(),
+            before.replicationFactor(),
+            config.build(),
+            before.labels(),
+            before.partitions(),
+            before.revision(),
+            before.changeRevision(),
+            before.createTimeMs(),
+            before.createdBy(),
+            before.growths());
     MetadataImage all = image;
-    image = new MetadataImage(all.revision(), all.clusterId(), all.brokers(), new TreeMap<>(Map.of("orders", after)), all.partitionsByRaftGroup(), all.nextRaftGroupId(), all.metadataGroup(), all.operations(), all.leaderBalancing(), all.forced(), all.givenUp(), all.formerDisks(), all.featureLevel(), all.featureVersion(), all.access(), all.queueGroups(), all.catalogs(), all.skips(), all.uniqueIdsRevision(), all.mirrors());
+    image =
+        new MetadataImage(
+            all.revision(),
+            all.clusterId(),
+            all.brokers(),
+            new TreeMap<>(Map.of("orders", after)),
+            all.partitionsByRaftGroup(),
+            all.nextRaftGroupId(),
+            all.metadataGroup(),
+            all.operations(),
+            all.leaderBalancing(),
+            all.forced(),
+            all.givenUp(),
+            all.formerDisks(),
+            all.featureLevel(),
+            all.featureVersion(),
+            all.access(),
+            all.queueGroups(),
+            all.catalogs(),
+            all.skips(),
+            all.uniqueIdsRevision(),
+            all.mirrors());
   }
 
   private void commit(String group, long offset) {
     OffsetToCommit.Builder one = ToyCoordinator.offset(0, 0, offset).toBuilder();
     one.getSourceBuilder().setTopicId(orders().topicId());
     toy.apply(
-        command().setGroup(group).setCommit(CommitGroupOffsets.newBuilder().addOffsets(one)).build());
+        command()
+            .setGroup(group)
+            .setCommit(CommitGroupOffsets.newBuilder().addOffsets(one))
+            .build());
   }
 
   /** Lets the time pass, and returns whether the group is still there. */
