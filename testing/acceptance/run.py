@@ -42,6 +42,8 @@
   testing/acceptance/run.py console-login                   the console's login by token, certificate and OpenID Connect
   testing/acceptance/run.py quotas                          rates hold, and other principals stay fast
   testing/acceptance/run.py teams [--only a,b]              one team fills each memory bound, and no request of another fails
+  testing/acceptance/run.py aging [--days 1825]             five years of new groups, producers, topics and queues, without a refusal
+  testing/acceptance/run.py capacities [--only a,b]         each capacity that a release's manual states is reached with its heap
   testing/acceptance/run.py console-load                    response times and memory of the console under six loads
   testing/acceptance/run.py console-schemas                 the console's subjects and decoded records, with their odd cases
   testing/acceptance/run.py console-mirrors                 the console's table of a mirror, and its read-only topics
@@ -64,7 +66,9 @@ import tempfile
 import time
 import traceback
 
+from aging import aging
 from alerts import alerts
+from capacities import capacities
 from cluster import Cluster, Failed, demand, use_quick_compiler
 from compaction import compaction, new_voter
 from console import console, console_load, console_login, console_mirrors, console_schemas
@@ -222,7 +226,7 @@ SCENARIOS = {"kubernetes": kubernetes, "catch-up": catch_up, "partitions": parti
              "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales,
              "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka, "packages": packages, "schemas": schemas,
-             "serializers": serializers, "manual": manual}
+             "serializers": serializers, "manual": manual, "aging": aging, "capacities": capacities}
 
 
 def main():
@@ -235,9 +239,11 @@ def main():
     parser.add_argument("--rate", type=int, default=2_000)
     parser.add_argument("--warm", type=int, default=15, help="seconds of load before the first change")
     parser.add_argument("--quick", action="store_true", help="alerts without faults; the parts of kafka and manual that CI runs")
-    parser.add_argument("--only", help="parts of kafka, rows of teams, pages of manual or recipes of a runbook, separated by commas")
+    parser.add_argument("--only", help="parts of kafka, rows of teams or capacities, pages of manual or recipes of a runbook, separated by commas")
     parser.add_argument("--bounds", help="size of every memory bound in teams, such as 80MiB; default: the broker's")
-    parser.add_argument("--heap", help="of the brokers in teams, such as 820m; default: the launcher's")
+    parser.add_argument("--heap", help="of the brokers in teams, aging and capacities, such as 820m")
+    parser.add_argument("--days", type=int, default=5 * 365, help="that aging compresses")
+    parser.add_argument("--scale", type=float, default=1, help="the part of each figure that capacities reaches, such as 0.01")
     parser.add_argument("--release", choices=RELEASES, help="that upgrade and secure-upgrade start from; default: each in turn")
     parser.add_argument("--gib", type=float, default=1)
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")

@@ -27,6 +27,9 @@ PRODUCE, FETCH, SASL_HANDSHAKE, SASL_AUTHENTICATE = 0, 1, 17, 36
 class Refusal(Failed):
     """A broker has refused a request, or a part of it."""
 
+    # Only calls over HTTP have one.
+    reason = ""
+
 
 def varint(number: int) -> bytes:
     return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
@@ -56,12 +59,15 @@ def kafka_produce(topic: str, batch: bytes) -> bytes:
 
 
 class Team:
-    """An API key. Any thread may call it, and gets an HTTP connection of its own."""
+    """An API key, or no token in a cluster without security. Any thread may call it, and gets an HTTP connection of its own."""
 
     def __init__(self, cluster: KafkaCluster, name: str, token: str, partitions: int) -> None:
         self.cluster, self.name, self.token, self.partitions = cluster, name, token, partitions
-        self.tls, self.http2 = (ssl.create_default_context(cafile=cluster.directory / "certs/admin/ca.crt") for _ in range(2))
+        self.tls, self.http2 = (ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) for _ in range(2))
+        for context in (self.tls, self.http2) if token else ():
+            context.load_verify_locations(cluster.directory / "certs/admin/ca.crt")
         self.http2.set_alpn_protocols(["h2"])
+        self.login = {"authorization": f"Bearer {token}"} if token else {}
         self.local = threading.local()
 
     def call(self, method: str, **fields: object) -> Any:
@@ -69,17 +75,21 @@ class Team:
         # The broker closes a connection that is idle for two minutes.
         if time.monotonic() > getattr(self.local, "renewal", 0):
             self.local.renewal = time.monotonic() + 60
-            self.local.link = http.client.HTTPSConnection("127.0.0.1", self.cluster.http[1], timeout=TIMEOUT_SECONDS, context=self.tls)
-        headers = {"authorization": f"Bearer {self.token}", "content-type": "application/json"}
+            address = f"127.0.0.1:{self.cluster.http[1]}"
+            self.local.link = (http.client.HTTPSConnection(address, timeout=TIMEOUT_SECONDS, context=self.tls) if self.token
+                               else http.client.HTTPConnection(address, timeout=TIMEOUT_SECONDS))
+        headers = {**self.login, "content-type": "application/json"}
         try:
-            self.local.link.request("POST", f"/almadia.v1.{method}", json.dumps(fields), headers)
+            self.local.link.request("POST", f"/almadia.v1.{method}", json.dumps(fields).encode(), headers)
             response = self.local.link.getresponse()
             answer = json.load(response)
         except (OSError, http.client.HTTPException) as problem:
             self.local.link.close()
             raise Failed(f"{method} of {self.name}: {problem!r}") from None
         for failure in [answer] if response.status != 200 else [each["failure"] for each in answer.get("results", ()) if "failure" in each]:
-            raise Refusal(f"{method} of {self.name}: {failure['message']}")
+            refusal = Refusal(f"{method} of {self.name}: {failure['message']}")
+            refusal.reason = next((detail["debug"] for detail in failure.get("details", ())), failure).get("reason", "")
+            raise refusal
         return answer
 
     def connect(self, port: int, tls: ssl.SSLContext) -> socket.socket:
@@ -89,7 +99,7 @@ class Team:
         link.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1_400)
         link.connect(("127.0.0.1", port))
         link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        return tls.wrap_socket(link, server_hostname="127.0.0.1")
+        return tls.wrap_socket(link, server_hostname="127.0.0.1") if self.token else link
 
     def kafka(self) -> socket.socket:
         link, login = self.connect(self.cluster.kafka[1], self.tls), f"\0{self.name}\0{self.token}".encode()
@@ -127,6 +137,10 @@ class Grpc:
             self.unparsed += more
         kind, flags, stream = struct.unpack_from(">BBI", self.unparsed, 3)
         payload, self.unparsed = self.unparsed[9:end], self.unparsed[end:]
+        self.handle(kind, flags, stream, payload)
+        return payload if kind == DATA else b""
+
+    def handle(self, kind: int, flags: int, stream: int, payload: bytes) -> None:
         if kind == SETTINGS and not flags:
             settings = {key: value for key, value in struct.iter_unpack(">HI", payload)}
             self.initial_window = settings.get(INITIAL_WINDOW_SIZE, self.initial_window)
@@ -140,23 +154,30 @@ class Grpc:
             # Netty leaves short headers uncompressed, and only an error's message has spaces.
             if message := re.search(rb"[A-Z]?[a-z]+ [ -~]{20,}", payload):
                 raise Refusal(urllib.parse.unquote(message[0].decode()).split("@")[0])
-        return payload if kind == DATA else b""
 
-    def start(self, method: str, message: bytes, finishes: bool = True) -> None:
+    def open(self, method: str) -> int:
+        """Returns the stream of a new call."""
         self.stream += 2
         self.windows[self.stream] = 0
-        headers = {":method": "POST", ":scheme": "https", ":path": f"/almadia.v1.{method}", ":authority": "127.0.0.1", "te": "trailers",
-                   "content-type": "application/grpc", "authorization": f"Bearer {self.team.token}"}
+        headers = {":method": "POST", ":scheme": "https" if self.team.token else "http", ":path": f"/almadia.v1.{method}",
+                   ":authority": "127.0.0.1", "te": "trailers", "content-type": "application/grpc", **self.team.login}
         self.send(HEADERS, END_HEADERS, self.stream, "".join(f"\0{len(k):c}{k}{len(v):c}{v}" for k, v in headers.items()).encode())
-        rest = memoryview(struct.pack(">BI", 0, len(message) + (not finishes)) + message)
-        while rest and self.stream in self.windows:
-            if (size := min(len(rest), 16_384, self.windows[0], self.initial_window + self.windows[self.stream])) <= 0:
+        return self.stream
+
+    def write(self, stream: int, message: bytes, ends: bool, missing_bytes: int = 0) -> None:
+        rest = memoryview(struct.pack(">BI", 0, len(message) + missing_bytes) + message)
+        while rest and stream in self.windows:
+            if (size := min(len(rest), 16_384, self.windows[0], self.initial_window + self.windows[stream])) <= 0:
                 self.receive()
                 continue
-            self.send(DATA, END_STREAM if finishes and size == len(rest) else 0, self.stream, bytes(rest[:size]))
+            self.send(DATA, END_STREAM if ends and size == len(rest) else 0, stream, bytes(rest[:size]))
             rest = rest[size:]
             self.windows[0] -= size
-            self.windows[self.stream] -= size
+            self.windows[stream] -= size
+
+    def start(self, method: str, message: bytes, finishes: bool = True) -> int:
+        self.write(self.open(method), message, finishes, missing_bytes=not finishes)
+        return self.stream
 
     def call(self, method: str, message: bytes) -> bytes:
         self.start(method, message)

@@ -11,6 +11,7 @@ import ssl
 import time
 from typing import Callable
 
+import bulk_clients
 from team_clients import Grpc, Refusal, Team, field, kafka_fetch, kafka_produce
 
 FETCH, SUBSCRIBE, PRODUCE = "ConsumerService/Fetch", "ConsumerService/Subscribe", "ProducerService/Produce"
@@ -60,8 +61,17 @@ def transaction(team: Team, number: int) -> None:
     write(team, "wide", None, [{"key": encoded(bytes([each]))} for each in range(200)], transaction=handle)
 
 
-def transactional_id(team: Team, number: int) -> None:
+def transactional_producer(team: Team, number: int) -> None:
     team.call("TransactionService/BeginTransaction", producerId=f"{team.name}.{number:0190}")
+
+
+def newcomers(team: Team, number: int) -> None:
+    """Kafka producers, Kafka's transactional ids and transient producers. Idle ones make room for them, so none is refused."""
+    kafka, topic = bulk_clients.Kafka(team), f"{team.name}.bulk"
+    kafka.produce(topic, [bulk_clients.produce_request(topic, range(team.partitions), ids) for ids in kafka.new_producers(300 * [""])])
+    kafka.new_producers([f"{team.name}.checkpoint-{number}-{each:0500}" for each in range(3_000)])
+    for each in range(20):
+        team.call("ProducerService/OpenProducer", topic=topic, producerId=f"~{team.name}-{number}-{each}")
 
 
 def jobs(team: Team, number: int) -> None:
@@ -184,10 +194,12 @@ class Row:
     # A count of the port that refuses before the bound does, as refusals and health name it.
     count: str = ""
     threads: int = 1
+    # For a kind of state in the pool: the cap that it gets, in percent of half the heap.
+    cap_percent: int = 0
 
 
 CALLS, REQUESTS, RESPONSES = "call-memory-bytes", "request-memory-bytes", "response-memory-bytes"
-PEERS, CACHES = "peer-memory-bytes", "cache-memory-bytes"
+PEERS, CACHES, POOL = "peer-memory-bytes", "cache-memory-bytes", "state-memory-bytes"
 # Stored state stays. So a row comes before the one that fills what it needs: caches before schemas, and jobs before topics.
 ROWS = (
     Row("calls", CALLS, stick=lambda on: on.grpc(200, FETCH, fetch_request("heavy.idle", 0))),
@@ -206,10 +218,10 @@ ROWS = (
         back_pressure="the team's streams drop their buffers, and stalled ones end", warns=False),
     Row("peers", PEERS, (large_write,), back_pressure="messages to the stopped broker are dropped", warns=False, threads=4),
     Row("caches", CACHES, (parsed_schema,), back_pressure="the least recently used are dropped", warns=False),
-    Row("groups", "group-memory-bytes", (group,), threads=4),
-    Row("transactions", "transaction-memory-bytes", (transaction, transactional_id), threads=4),
-    Row("producers", "producer-memory-bytes", (record_ids, producer), threads=4),
-    Row("jobs", "job-memory-bytes", (jobs,)),
-    Row("topics", "metadata-memory-bytes", (topic, queue), threads=4),
+    Row("groups", "group-memory-bytes", (group,), threads=4, cap_percent=10),
+    Row("transactions", "transaction-memory-bytes", (transaction, transactional_producer), threads=4, cap_percent=5),
+    Row("producers", "producer-memory-bytes", (record_ids, producer), threads=4, cap_percent=12),
+    Row("jobs", "job-memory-bytes", (jobs,), cap_percent=12),
+    Row("topics", "metadata-memory-bytes", (topic, queue), threads=4, cap_percent=3),
     Row("schemas", "schema-memory-bytes", (schema,)),
 )

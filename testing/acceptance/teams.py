@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The team `heavy` fills each memory bound of three secured brokers, and then all at once. No request of the team `light` may fail."""
+"""The team `heavy` fills each memory bound of three secured brokers, and then all at once. No request of the team `light` may fail.
+
+The kinds of stored state share a pool. Each chosen kind gets a cap and fills that, except the last one, which fills the rest of the pool.
+"""
 
 import argparse
 import collections
 import contextlib
+import dataclasses
 import itertools
 import re
 import resource
 import struct
-import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -20,12 +23,13 @@ from http_port import repeating
 from json_api import JsonApi
 from kafka_bounds import ask
 from kafka_cluster import KafkaCluster
-from languages import tool
+from memory_use import live_heap_mib, memory_by_bound
 from team_clients import Grpc, Refusal, Team, kafka_fetch, kafka_produce
-from team_loads import (CACHES, CALLS, FETCH, MEGABYTE, PEERS, PRODUCE, REQUESTS, ROWS, Row, Stuck, encoded, fetch_request, group,
-                        produce_request, write)
+from team_loads import (CACHES, CALLS, FETCH, MEGABYTE, PEERS, POOL, PRODUCE, REQUESTS, ROWS, Row, Stuck, encoded, fetch_request, group,
+                        newcomers, produce_request, write)
 
-FILL_SECONDS_MAX = 240
+FILL_SECONDS_MAX = 480
+DEFAULT_HEAP = "3g"
 # A principal that holds nothing may pass a bound by one request.
 EXCESS_BYTES_MAX = 4 << 20
 STOPPED = 3
@@ -88,23 +92,41 @@ def p99(seconds: list[float]) -> str:
     return f"p99 {1000 * sorted(seconds)[len(seconds) * 99 // 100]:.0f} ms of {len(seconds):,} requests"
 
 
+def mebibytes(size: str) -> int:
+    """Reads a size such as 820m or 80MiB."""
+    found = re.fullmatch(r"(\d+)([mg])(ib)?", size.lower())
+    if not found:
+        raise Failed(f"{size} is no size such as 820m or 80MiB")
+    return int(found[1]) << (10 if found[2] == "g" else 0)
+
+
+def bound_settings(rows: Sequence[Row], args: argparse.Namespace) -> dict[str, int]:
+    """The bounds that do not keep their defaults, in bytes."""
+    caps = {row.bound: row.cap_percent for row in rows if row.cap_percent and row.bound != POOL}
+    if args.bounds:
+        size = mebibytes(args.bounds) << 20
+        return {row.bound: size for row in ROWS if not row.cap_percent or row.bound in caps} | {POOL: size * (len(caps) + 1)}
+    # The JVM reports a little less than -Xmx as its heap.
+    return {bound: mebibytes(args.heap or DEFAULT_HEAP) * percent // 210 << 20 for bound, percent in caps.items()}
+
+
 class Run:
     """The cluster and its two teams. Broker 1 leads their partitions and has their connections, so all bounds fill there."""
 
-    def __init__(self, cluster: KafkaCluster, args: argparse.Namespace) -> None:
+    def __init__(self, cluster: KafkaCluster, rows: Sequence[Row], args: argparse.Namespace) -> None:
         self.cluster = cluster
         certs = Certificates(cluster).directory
         for broker, environment in cluster.environments.items():
             environment.update(ALMADIA_CERTS=str(certs / f"broker-{broker}"), ALMADIA_HEAP_OPTS=f"-Xmx{args.heap}" if args.heap else "",
                                ALMADIA_KAFKA_ROUTE="proxy")
-        if args.bounds:
-            cluster.flags = [f"--set={bound}={args.bounds}" for bound in {row.bound for row in ROWS}]
+        self.settings = bound_settings(rows, args)
+        cluster.flags = [f"--set={bound}={size}" for bound, size in self.settings.items()]
         cluster.start()
         cluster.wait_ready(seconds=180)
         self.admins = {broker: JsonApi(cluster, broker, certs / "admin") for broker in cluster.ids}
         self.admin = self.admins[1]
         self.limits = self.memory("limit")
-        unmatched = self.limits.keys() ^ {row.bound for row in ROWS}
+        unmatched = self.limits.keys() ^ {POOL, *(row.bound for row in ROWS)}
         demand(not unmatched, f"these bounds lack a row in team_loads.py, or a metric: {sorted(unmatched)}")
         self.wait_healthy()
         self.admin.call("ClusterService/SetBalancing", leaderBalancing=False)
@@ -139,8 +161,7 @@ class Run:
         wait_until(lambda: self.admin.call("ClusterService/GetClusterHealth").get("healthy"), "the cluster is healthy")
 
     def memory(self, kind: str, broker: int = 1) -> dict[str, int]:
-        page = self.admins[broker].send("/metrics").decode()
-        return {bound: int(float(value)) for bound, value in re.findall(rf'almadia_memory_{kind}_bytes.*bound="(.+?)".* (.+)', page)}
+        return memory_by_bound(self.admins[broker], kind)
 
     def dropped(self) -> float:
         """The batches that found a send queue full."""
@@ -160,10 +181,7 @@ class Run:
     def live_heap(self) -> str:
         """The full collection stops the broker, so the light team pauses for it."""
         with self.bystander.lock:
-            command = [tool("jcmd", "a JDK"), "-J-XX:TieredStopAtLevel=1", str(self.cluster.processes[1].pid), "GC.class_histogram"]
-            histogram = subprocess.check_output(command, text=True, timeout=120)
-            (self.cluster.directory / "histogram.txt").write_text(histogram)
-        return f"live heap {int(histogram.split()[-1]) >> 20} MiB"
+            return f"live heap {live_heap_mib(self.cluster, 1)} MiB"
 
     def make(self, team: Team, maker: Callable[[Team, int], None]) -> None:
         maker(team, next(self.numbers[team, maker]))
@@ -214,6 +232,9 @@ class Run:
 
     def check(self, rows: Sequence[Row]) -> None:
         """A team that is refused at one bound cannot replace what ends at another, so the use may be below its peak."""
+        for team in (self.heavy, self.light) if POOL in self.driven else ():
+            self.make(team, newcomers)
+        self.sample()
         used = self.memory("used")
         for bound in sorted(self.driven & self.limits.keys()):
             print(f"    {bound}: {used[bound] / 2**20:.1f} of {self.limits[bound] >> 20} MiB, peak {self.peaks[bound] / 2**20:.1f}")
@@ -229,7 +250,7 @@ class Run:
         print(f"  {name}", flush=True)
         began, before, problems = time.monotonic(), len(self.bystander.seconds), []
         self.peaks.clear()
-        self.driven = {row.count or row.bound for row in rows}
+        self.driven = {row.count or row.bound for row in rows} | {POOL for row in rows if row.cap_percent}
         try:
             with contextlib.ExitStack() as stack:
                 for row in rows:
@@ -258,7 +279,8 @@ class Run:
         stored = {row.bound for row in rows if row.makers} - {CACHES, PEERS}
         before = self.memory("used", STOPPED)
         self.cluster.terminate(STOPPED, 120)
-        self.cluster.flags = [f"--set={bound}={limit // 4 if bound in stored else limit}" for bound, limit in self.limits.items()]
+        smaller = {bound: self.limits[bound] // 4 for bound in stored}
+        self.cluster.flags = [f"--set={bound}={size}" for bound, size in (self.settings | smaller).items()]
         self.cluster.start(STOPPED)
         self.cluster.wait_ready(STOPPED, seconds=180)
         self.wait_healthy()
@@ -274,7 +296,9 @@ def teams(outer: Cluster, args: argparse.Namespace) -> str:
     known = [*(row.name for row in ROWS), "together", "restart"]
     names = args.only.split(",") if args.only else known
     demand(set(names) <= set(known), f"--only takes {', '.join(known)}")
-    rows = [row for row in ROWS if row.name in names] or ROWS
+    rows = [row for row in ROWS if row.name in names] or list(ROWS)
+    for place in [place for place, row in enumerate(rows) if row.cap_percent][-1:]:
+        rows[place] = dataclasses.replace(rows[place], bound=POOL)
     plan: dict[str, Sequence[Row]] = {row.name: [row] for row in rows}
     # What ends by itself comes last. A team without a free call can fill nothing else.
     plan["together"] = sorted(rows, key=lambda row: (bool(row.stick), row.bound == CALLS, row.bound in (PEERS, REQUESTS)))
@@ -282,7 +306,7 @@ def teams(outer: Cluster, args: argparse.Namespace) -> str:
     with contextlib.ExitStack() as stack:
         cluster = KafkaCluster(outer.directory)
         stack.callback(cluster.stop)
-        run = Run(cluster, args)
+        run = Run(cluster, rows, args)
         with repeating(run.bystander.work, 0.1), repeating(run.sample, 1):
             failed = [name for name, chosen in plan.items() if name in names and not run.drive(name, chosen)]
         if "restart" in names:
