@@ -29,7 +29,7 @@ from memory_use import describe_bounds, live_heap_mib
 from team_loads import PRODUCE
 
 CHART_HEAP = "1g"
-GROUPS, PODS, NAMES, PARTITIONS = 50, 300, 24, 32
+GROUPS, PODS, NAMES, PARTITIONS, REPLICAS = 50, 300, 24, 32, 3
 READ, EVENTS, IMPORTS = "prices", "events", "imports"
 # The records in each partition of READ. The gRPC port takes no offset beyond them.
 RECORDS = 1_000
@@ -67,7 +67,7 @@ class Life:
         self.positions: dict[str, tuple[int, int]] = {}
         self.reconnect()
         for topic in READ, EVENTS, IMPORTS:
-            self.team.call("TopicService/CreateTopic", topic={"topic": topic, "partitions": PARTITIONS, "replicationFactor": 3})
+            self.team.call("TopicService/CreateTopic", topic={"topic": topic, "partitions": PARTITIONS, "replicationFactor": REPLICAS})
         self.wait_healthy()
         for partition in range(PARTITIONS):
             self.team.call(PRODUCE, topic=READ, partition=partition, batch=batch_of(RECORDS * "x"))
@@ -110,7 +110,7 @@ class Life:
 
     def replace_queue(self, day: int) -> None:
         name = f"campaign-{day}"
-        self.team.call("TopicService/CreateTopic", topic={"topic": name, "partitions": 1, "replicationFactor": 3})
+        self.team.call("TopicService/CreateTopic", topic={"topic": name, "partitions": 1, "replicationFactor": REPLICAS})
         self.team.call("QueueService/CreateQueueGroup", group=name, topics=[name], start={"earliest": {}})
         if day >= WEEK:
             old = f"campaign-{day - WEEK}"
@@ -170,6 +170,8 @@ class Life:
         return f"a commit takes {cuts[49]:.1f} ms (p99 {cuts[98]:.1f}) and {used_ms:.2f} ms of the brokers' processor time"
 
     def measure(self) -> str:
+        # This thread's connections have been idle for minutes.
+        self.reconnect()
         self.check()
         cost, bounds = self.commit_cost(), describe_bounds(self.cluster)
         heap_mib = max(live_heap_mib(self.cluster, broker) for broker in self.cluster.ids)
@@ -202,7 +204,7 @@ def aging(outer: Cluster, args: argparse.Namespace) -> str:
     demand(args.days >= 5, "--days takes 5 or more")
     figures = []
     with contextlib.ExitStack() as stack:
-        cluster = KafkaCluster(outer.directory)
+        cluster = KafkaCluster(outer.directory, REPLICAS)
         stack.callback(cluster.stop)
         start_brokers(cluster, args.heap or CHART_HEAP)
         life = Life(cluster)
