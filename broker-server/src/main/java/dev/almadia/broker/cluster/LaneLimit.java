@@ -30,7 +30,7 @@ public final class LaneLimit {
   private LaneLimit() {}
 
   public static long of(MemoryBounds memory, MetadataImage image) {
-    return memory.of(Bound.JOBS).limit() / LANE_BYTES * Math.max(1, image.brokers().size());
+    return memory.partOf(Bound.JOBS) / LANE_BYTES * Math.max(1, image.brokers().size());
   }
 
   public static long lanesOf(MetadataImage image, StoredQueueGroup group) {

@@ -13,14 +13,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tells {@link MemoryBounds} how full the other brokers are, so that a leader does not fill a
  * follower that has a smaller heap or more replicas. It asks only while the state here changes, or
- * while another broker is half full.
+ * while another broker is half full. It also logs this broker's refusals.
  */
 final class MemoryPoll {
+  private static final Logger LOG = LoggerFactory.getLogger(MemoryPoll.class);
   private static final long PAUSE_MS = 1_000;
   private static final long CHANGE_BYTES_MIN = 64 << 10;
 
@@ -45,15 +47,21 @@ final class MemoryPoll {
     for (Bound bound : Bound.values()) {
       if (bound != Bound.CACHES && bound != Bound.PEERS) {
         uses.add(
-            useOf(bound.content(), bound.remedy(), memory.of(bound).usage())
+            useOf(bound.content(), memory.remedyOf(bound), memory.of(bound).usage())
                 .setSetting(bound.setting().key())
+                .setRaisedBy(memory.raisedBy(bound).key())
+                .setHasRefused(memory.refusals().has(bound.setting().key()))
                 .build());
       }
     }
-    memory
-        .watched()
-        .forEach(one -> uses.add(useOf(one.content(), one.remedy(), one.usage().get()).build()));
-    uses.removeIf(use -> use.getUsed() == 0 || use.getUsed() < use.getLimit() / 2);
+    for (MemoryBounds.Watched one : memory.watched()) {
+      uses.add(
+          useOf(one.content(), one.remedy(), one.usage().get())
+              .setHasRefused(memory.refusals().has(one.content()))
+              .build());
+    }
+    uses.removeIf(
+        use -> !use.getHasRefused() && (use.getUsed() == 0 || use.getUsed() < use.getLimit() / 2));
     return uses;
   }
 
@@ -72,11 +80,9 @@ final class MemoryPoll {
   }
 
   private CompletableFuture<?> turn() {
-    long bytes =
-        Stream.of(Bound.values())
-            .filter(Bound::isReplicated)
-            .mapToLong(bound -> context.memory().of(bound).used())
-            .sum();
+    MemoryBounds memory = context.memory();
+    memory.refusals().takeWarnings(context.nanoTime()).forEach(line -> LOG.warn("{}", line));
+    long bytes = memory.of(Bound.STATE).used() + memory.of(Bound.SCHEMAS).used();
     if (heard.isEmpty() && Math.abs(bytes - askedAtBytes) < CHANGE_BYTES_MIN) {
       return Loop.DONE;
     }

@@ -76,7 +76,7 @@ public final class MetadataShares implements MetadataListener {
     synchronized (this) {
       Decision<Ok> room = check(image, growth, command, mayFill);
       if (room.isRefused()) {
-        return Async.refused(room.error());
+        return Async.refused(memory.refusals().note(room.error()));
       }
       count(growth, amount -> Math.max(0, amount));
     }

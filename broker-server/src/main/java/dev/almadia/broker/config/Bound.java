@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.config;
 
+import java.util.stream.Stream;
+
 /**
  * The parts of the heap that clients can fill. Each has a setting, whose default {@code auto} is a
  * percentage of half the heap. The other half is for the settings with a fixed default, for
  * replicas and connections, and for the garbage collector.
+ *
+ * <p>The first five are the kinds of stored state. They put their percentages into one pool, {@link
+ * #STATE}, and their own settings are only caps.
  */
 public enum Bound {
   GROUPS(
@@ -12,19 +17,19 @@ public enum Bound {
       10,
       16,
       "consumer groups and their offsets",
-      "delete unused groups with 'almadia groups delete'"),
+      "delete idle groups with 'almadia groups prune'"),
   PRODUCERS(
       Setting.PRODUCER_MEMORY_BYTES,
       12,
       16,
       "producers and record ids",
-      "use fewer producer names, or a shorter dedup.window"),
+      "delete idle names with 'almadia producers prune', or shorten dedup.window"),
   TRANSACTIONS(
       Setting.TRANSACTION_MEMORY_BYTES,
       5,
       8,
       "transactions and transactional ids",
-      "end open transactions, use shorter timeouts and fewer transactional ids"),
+      "end open transactions, which 'almadia transactions list' shows, or use shorter timeouts"),
   JOBS(
       Setting.JOB_MEMORY_BYTES,
       12,
@@ -37,6 +42,7 @@ public enum Bound {
       16,
       "definitions of topics and queues",
       "delete unused topics, labels or queues"),
+  STATE(Setting.STATE_MEMORY_BYTES, 0, 0, "stored state", "delete what is no longer needed"),
   CALLS(
       Setting.CALL_MEMORY_BYTES,
       11,
@@ -101,15 +107,28 @@ public enum Bound {
   /** Whether it holds replicated state, which stays until it is deleted or expires. */
   public boolean isReplicated() {
     return switch (this) {
-      case GROUPS, PRODUCERS, TRANSACTIONS, JOBS, METADATA, SCHEMAS -> true;
+      case GROUPS, PRODUCERS, TRANSACTIONS, JOBS, METADATA, STATE, SCHEMAS -> true;
       case CALLS, REQUESTS, RESPONSES, PEERS, CACHES -> false;
     };
   }
 
-  /** The limit in bytes. */
+  /** Whether it draws on {@link #STATE}. */
+  public boolean isPooled() {
+    return isReplicated() && this != STATE && this != SCHEMAS;
+  }
+
+  /** Whether its setting has another value than {@code auto}. */
+  boolean isSet(BrokerConfig.Memory memory) {
+    return memory.bounds().containsKey(setting.key());
+  }
+
+  /** The limit in bytes. For a kind of stored state, it is what the kind adds to the pool. */
   public long limit(BrokerConfig.Memory memory) {
     if (this == SCHEMAS) {
       return memory.schemaBytes();
+    }
+    if (this == STATE && !isSet(memory)) {
+      return Stream.of(values()).filter(Bound::isPooled).mapToLong(one -> one.limit(memory)).sum();
     }
     long bytes = Math.max(leastMib, (memory.heapBytes() >> 20) / 2 * percent / 100) << 20;
     // Requests and send queues grow with the older settings for them, so those keep their effect.

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Divides a limited amount, such as bytes or slots, among principals. Any thread.
@@ -15,6 +16,8 @@ import java.util.Map;
  * is refused first, and principals that take and release all the time end up with equal shares.
  * This is Choudhury and Hahne's dynamic threshold for the buffers of a switch. It needs no list of
  * principals, and reserves nothing for an idle one.
+ *
+ * <p>Several kinds of use can draw on one pool; see {@link #newKind}.
  *
  * <p>All callers without credentials are one principal, {@link Caller#NOBODY}.
  */
@@ -41,14 +44,34 @@ public final class FairShares {
     }
   }
 
-  private final long limit;
+  private final long cap;
+
+  /** Its lock is taken after this object's. */
+  private final @Nullable FairShares pool;
 
   // Both are written under this object's lock.
   private final Map<String, Long> held = new HashMap<>();
   private volatile long used;
 
   public FairShares(long limit) {
-    this.limit = limit;
+    this(limit, null);
+  }
+
+  private FairShares(long cap, @Nullable FairShares pool) {
+    this.cap = cap;
+    this.pool = pool;
+  }
+
+  /**
+   * A kind of use that draws on this pool. The rule holds both in the kind and in the pool.
+   *
+   * <p>Without a cap, its limit is six sevenths of what the other kinds leave. So a principal stops
+   * at three quarters of that in one kind, and can still use the others.
+   *
+   * @param cap {@link Long#MAX_VALUE} for none
+   */
+  public FairShares newKind(long cap) {
+    return new FairShares(cap, this);
   }
 
   /**
@@ -65,7 +88,13 @@ public final class FairShares {
 
   /** Whether the principal could take so much more now. */
   public synchronized boolean admits(String principal, long more) {
-    return admits(limit, used, heldBy(principal), more);
+    return admitsInPlaceOf(principal, 0, more);
+  }
+
+  /** Whether the principal could hold a total, if it first released what it has of that. */
+  private synchronized boolean admitsInPlaceOf(String principal, long had, long total) {
+    return admits(limit(), used - had, heldBy(principal) - had, total)
+        && (pool == null || pool.admitsInPlaceOf(principal, had, total));
   }
 
   /** Takes an amount if the rule allows it. */
@@ -91,6 +120,9 @@ public final class FairShares {
     }
     long usedAfter = used + amount;
     used = usedAfter;
+    if (pool != null) {
+      pool.add(principal, amount);
+    }
   }
 
   public void release(String principal, long amount) {
@@ -103,7 +135,7 @@ public final class FairShares {
 
   /** What the principal could add to its share now; negative if it holds too much. */
   public synchronized long room(String principal) {
-    return (TIMES_THE_FREE * (limit - used) - heldBy(principal)) / (TIMES_THE_FREE + 1);
+    return (TIMES_THE_FREE * (limit() - used) - heldBy(principal)) / (TIMES_THE_FREE + 1);
   }
 
   /**
@@ -111,25 +143,32 @@ public final class FairShares {
    * stops at 0, where one principal alone holds half.
    */
   public synchronized long spare(String principal) {
-    return limit - used - heldBy(principal);
+    return limit() - used - heldBy(principal);
   }
 
   /** Whether the principal holds twice what is free, so that its stalled clients must let go. */
   public synchronized boolean isShort(String principal) {
-    return heldBy(principal) >= 2 * (limit - used);
+    return heldBy(principal) >= 2 * (limit() - used);
   }
 
   public long used() {
     return used;
   }
 
+  /** The limit of a pool's kind changes with the use of the other kinds. */
   public long limit() {
-    return limit;
+    if (pool == null) {
+      return cap;
+    }
+    long free = Math.max(0, pool.limit() - pool.used());
+    // Beyond three quarters, the limit stays above the use, or small users would be refused too.
+    long uncapped = Math.max((used + free) / 7 * 6, used + free / 7 * 3);
+    return Math.max(1, cap == Long.MAX_VALUE ? uncapped : Math.min(cap, used + free));
   }
 
   public synchronized Usage usage() {
     return new Usage(
-        limit,
+        limit(),
         used,
         held.entrySet().stream()
             .map(entry -> new Share(entry.getKey(), entry.getValue()))
@@ -160,8 +199,7 @@ public final class FairShares {
     /** Grows if the rule allows it. What it has so far counts as part of the same request. */
     public boolean tryGrow(long more) {
       synchronized (FairShares.this) {
-        boolean fits =
-            more <= 0 || admits(limit, used - amount, heldBy(principal) - amount, amount + more);
+        boolean fits = more <= 0 || admitsInPlaceOf(principal, amount, amount + more);
         if (fits) {
           set(amount + more);
         }

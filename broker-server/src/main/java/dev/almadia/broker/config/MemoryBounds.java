@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.v1.ErrorReason;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts who holds how much of each {@link Bound} on this broker. Any thread.
@@ -32,6 +35,9 @@ public final class MemoryBounds {
   public record Watched(String content, String remedy, Supplier<FairShares.Usage> usage) {}
 
   private final int brokerId;
+  private final BrokerConfig.Memory settings;
+  private final FairShares lentToCalls;
+  private final Refusals refusals = new Refusals();
   private volatile LongSupplier cachedBytes = () -> 0;
   private volatile List<Watched> watched = List.of();
   private final Map<Bound, FairShares> shares = new EnumMap<>(Bound.class);
@@ -41,9 +47,16 @@ public final class MemoryBounds {
 
   public MemoryBounds(int brokerId, BrokerConfig.Memory memory) {
     this.brokerId = brokerId;
+    this.settings = memory;
+    FairShares pool = new FairShares(Bound.STATE.limit(memory));
     for (Bound bound : Bound.values()) {
-      shares.put(bound, new FairShares(bound.limit(memory)));
+      if (bound.isPooled()) {
+        shares.put(bound, pool.newKind(bound.isSet(memory) ? bound.limit(memory) : Long.MAX_VALUE));
+      } else {
+        shares.put(bound, bound == Bound.STATE ? pool : new FairShares(bound.limit(memory)));
+      }
     }
+    lentToCalls = Bound.CALLS.isSet(memory) ? new FairShares(0) : pool.newKind(Long.MAX_VALUE);
   }
 
   /** The bounds of a heap of 2 GiB, for state machines that run outside a broker. */
@@ -54,6 +67,40 @@ public final class MemoryBounds {
 
   public FairShares of(Bound bound) {
     return Objects.requireNonNull(shares.get(bound));
+  }
+
+  /**
+   * What a kind of stored state adds to the pool. Unlike the kind's limit it never changes, so it
+   * sizes reserves and counts.
+   */
+  public long partOf(Bound kind) {
+    return Math.min(kind.limit(settings), of(Bound.STATE).limit());
+  }
+
+  /** The room that the pool lends to subscriptions. It has none if {@link Bound#CALLS} is set. */
+  public FairShares lentToCalls() {
+    return lentToCalls;
+  }
+
+  /** The setting that gives a bound more room. */
+  public Setting raisedBy(Bound bound) {
+    boolean isCapped = bound.isSet(settings) && of(bound).limit() == bound.limit(settings);
+    return bound.isPooled() && !isCapped ? Setting.STATE_MEMORY_BYTES : bound.setting();
+  }
+
+  /** How to make room. For the pool, that is the remedy of its largest kind. */
+  public String remedyOf(Bound bound) {
+    return bound != Bound.STATE
+        ? bound.remedy()
+        : Stream.of(Bound.values())
+            .filter(Bound::isPooled)
+            .max(Comparator.comparingLong(kind -> of(kind).used()))
+            .orElseThrow()
+            .remedy();
+  }
+
+  public Refusals refusals() {
+    return refusals;
   }
 
   /** Lets health warn of a limit that is no {@link Bound}. Any thread may call the supplier. */
@@ -86,56 +133,81 @@ public final class MemoryBounds {
   }
 
   /**
+   * Whether any broker has used two thirds of a bound. Then idle state goes; health warns later.
+   */
+  public boolean isShort(Bound bound) {
+    boolean isShort = of(bound).used() > of(bound).limit() / 3 * 2;
+    for (Map<Bound, FairShares.Usage> peer : peers.values()) {
+      FairShares.Usage there = peer.get(bound);
+      isShort |= there != null && there.used() > there.limit() / 3 * 2;
+    }
+    return isShort;
+  }
+
+  /**
    * Checks whether a principal may add replicated state. The fullest broker decides, because a
-   * follower cannot refuse.
+   * follower cannot refuse. A caller that passes the refusal on to a client notes it in {@link
+   * #refusals}.
    */
   public Decision<Ok> checkGrowth(Bound bound, String principal, long bytes, ErrorReason reason) {
-    if (!of(bound).admits(principal, bytes)) {
-      return Decision.refuse(
-          refusal(
-              reason, bound, principal, brokerId, of(bound).limit(), of(bound).heldBy(principal)));
+    Shortage shortage = shortageOf(bound, principal, bytes);
+    if (shortage == null && bound.isPooled()) {
+      shortage = shortageOf(Bound.STATE, principal, bytes);
+    }
+    return shortage == null
+        ? Decision.ok()
+        : Decision.refuse(refusal(reason, bound, principal, shortage));
+  }
+
+  /** The bound that lacks room on a broker, and the principal's part of it. */
+  private record Shortage(Bound bound, int brokerId, long limit, long held) {}
+
+  private @Nullable Shortage shortageOf(Bound bound, String principal, long bytes) {
+    Shortage here = shortageHere(bound, principal);
+    if (!FairShares.admits(here.limit(), of(bound).used(), here.held(), bytes)) {
+      return here;
     }
     for (Map.Entry<Integer, Map<Bound, FairShares.Usage>> peer : peers.entrySet()) {
       FairShares.Usage there = peer.getValue().get(bound);
       if (there != null
           && !FairShares.admits(there.limit(), there.used(), there.heldBy(principal), bytes)) {
-        return Decision.refuse(
-            refusal(
-                reason, bound, principal, peer.getKey(), there.limit(), there.heldBy(principal)));
+        return new Shortage(bound, peer.getKey(), there.limit(), there.heldBy(principal));
       }
     }
-    return Decision.ok();
+    return null;
+  }
+
+  private Shortage shortageHere(Bound bound, String principal) {
+    return new Shortage(bound, brokerId, of(bound).limit(), of(bound).heldBy(principal));
   }
 
   /** The error for a request that found no room in memory that frees itself. */
   public BrokerError throttled(Bound bound, String principal) {
-    return refusal(
-        ErrorReason.ERROR_REASON_THROTTLED,
-        bound,
-        principal,
-        brokerId,
-        of(bound).limit(),
-        of(bound).heldBy(principal));
+    BrokerError error =
+        refusal(
+            ErrorReason.ERROR_REASON_THROTTLED, bound, principal, shortageHere(bound, principal));
+    // Streams hold their room for long. For requests and responses, this is plain back-pressure.
+    return bound == Bound.CALLS ? refusals.note(error) : error;
   }
 
   /** Names only the caller's own share: health tells an administrator who holds the rest. */
-  private static BrokerError refusal(
-      ErrorReason reason, Bound bound, String principal, int broker, long limit, long held) {
+  private BrokerError refusal(
+      ErrorReason reason, Bound wanted, String principal, Shortage shortage) {
     boolean passes = reason == ErrorReason.ERROR_REASON_THROTTLED;
     String name = SafeText.of(principal);
+    Bound full = shortage.bound();
+    long percent = Math.min(100, shortage.held() * 100 / shortage.limit());
     BrokerError error =
         BrokerError.of(
             reason,
-            ("Broker " + broker + " is short of memory for " + bound.content())
-                + (name.isEmpty()
-                    ? ""
-                    : ", and " + name + " holds " + held * 100 / limit + " % of it")
-                + ("; " + (passes ? "retry after a pause" : bound.remedy()))
-                + (", or raise " + bound.setting().key()),
+            ("Broker " + shortage.brokerId() + " is short of memory for " + full.content())
+                + (name.isEmpty() ? "" : ", and " + name + " holds " + percent + " % of it")
+                + ("; " + (passes ? "retry after a pause" : remedyOf(full)))
+                + (", or raise " + raisedBy(full).key()),
             "resource",
-            bound.setting().key(),
+            wanted.setting().key(),
             "limit",
-            limit,
+            shortage.limit(),
             "principal",
             name);
     return passes ? error.retryAfter(Errors.RETRY_AFTER_MS) : error;

@@ -22,11 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Divides the memory of this broker's coordinators, and the frozen counts of each, among
@@ -36,12 +31,8 @@ import org.slf4j.LoggerFactory;
  * beside it, and their offsets may exceed their owner's share a little.
  */
 public final class CoordinatorCapacities {
-  private static final Logger LOG = LoggerFactory.getLogger(CoordinatorCapacities.class);
-
   /** How far one group may grow beyond its owner's share: about 200 offsets. */
   private static final long EXCESS_BYTES_OF_GROUP = 64 << 10;
-
-  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** A limit that is no bound. Each unit takes {@code bytesEach} of the memory for transactions. */
   private record Limit(String content, long max, int bytesEach, String remedy) {}
@@ -49,17 +40,15 @@ public final class CoordinatorCapacities {
   private final Map<Resource, Limit> limits = new EnumMap<>(Resource.class);
   private final Map<Long, Replica> replicas = new ConcurrentSkipListMap<>();
   private final MemoryBounds memory;
-  private final LongSupplier nanoTime;
   private final FairShares members;
 
   /** What groups were granted beyond their owners' shares. */
   private final FairShares excess;
 
-  public CoordinatorCapacities(MemoryBounds memory, LongSupplier nanoTime) {
+  public CoordinatorCapacities(MemoryBounds memory) {
     this.memory = memory;
-    this.nanoTime = nanoTime;
-    members = new FairShares(memory.of(Bound.GROUPS).limit() / 2);
-    excess = new FairShares(memory.of(Bound.GROUPS).limit() / 32);
+    members = new FairShares(memory.partOf(Bound.GROUPS) / 2);
+    excess = new FairShares(memory.partOf(Bound.GROUPS) / 32);
     String keep = "keep the names of producers across restarts";
     String end =
         "end open transactions, and look for partitions without a leader with 'almadia doctor'";
@@ -150,7 +139,6 @@ public final class CoordinatorCapacities {
     private final Map<String, Map<String, Long>> granted = new TreeMap<>();
 
     private boolean isClosed;
-    private @Nullable Long warnedNanos;
 
     Replica() {
       limits.forEach((resource, limit) -> shares.put(resource, new FairShares(limit.max)));
@@ -198,8 +186,7 @@ public final class CoordinatorCapacities {
       for (Map.Entry<Resource, Long> one : growth.amounts().entrySet()) {
         Decision<Ok> room = check(growth, one.getKey(), one.getValue());
         if (room.isRefused()) {
-          warn(growth, room.error());
-          return Decision.refuse(room.error());
+          return Decision.refuse(memory.refusals().note(room.error()));
         }
       }
       growth.amounts().forEach((resource, amount) -> count(resource, growth.owner(), amount));
@@ -291,20 +278,6 @@ public final class CoordinatorCapacities {
               limit.max,
               "principal",
               name));
-    }
-
-    /** Kafka's responses carry no explanation, and a refused assignment has no caller. */
-    private void warn(Growth growth, BrokerError error) {
-      long nowNanos = nanoTime.getAsLong();
-      if (warnedNanos == null || nowNanos - warnedNanos >= WARNING_INTERVAL_NANOS) {
-        warnedNanos = nowNanos;
-        LOG.warn(
-            "A coordinator refuses {}. {}",
-            growth.group().isEmpty()
-                ? "new state"
-                : "to let group '" + SafeText.of(growth.group()) + "' grow",
-            error.message());
-      }
     }
   }
 }

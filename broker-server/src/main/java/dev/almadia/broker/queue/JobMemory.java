@@ -29,6 +29,7 @@ final class JobMemory implements AutoCloseable {
   private final MemoryBounds memory;
   private final FairShares.Holding holding;
   private String owner = Caller.NOBODY;
+  private boolean isFull;
 
   // Read without the lane's lock.
   private volatile int rowsMax = Integer.MAX_VALUE;
@@ -58,6 +59,15 @@ final class JobMemory implements AutoCloseable {
       room /= 4;
     }
     rowsMax = room == wanted ? Integer.MAX_VALUE : Math.max(OPEN_MIN, rows + room);
+    if (rows >= rowsMax && !isFull) {
+      memory
+          .refusals()
+          .note(
+              Bound.JOBS.setting().key(),
+              ("A queue takes no further records; " + Bound.JOBS.remedy())
+                  + (", or raise " + memory.raisedBy(Bound.JOBS).key()));
+    }
+    isFull = rows >= rowsMax;
   }
 
   private boolean admits(long bytes) {

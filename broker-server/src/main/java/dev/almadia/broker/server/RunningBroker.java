@@ -163,8 +163,7 @@ public final class RunningBroker implements ControlContext {
       BrokerConfig config, Base base, BiConsumer<String, Throwable> onFatal, Restarts restarts) {
     this.config = config;
     memory = new MemoryBounds(config.brokerId(), config.memory());
-    coordinatorMachines =
-        new CoordinatorMachines(this::onView, new CoordinatorCapacities(memory, this::nanoTime));
+    coordinatorMachines = new CoordinatorMachines(this::onView, new CoordinatorCapacities(memory));
     this.identity = base.identity();
     TimedReads reads = new TimedReads(base.platform().environment()::nanoTime);
     this.store = reads.of(LogStore.class, base.store());

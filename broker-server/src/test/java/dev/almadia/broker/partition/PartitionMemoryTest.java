@@ -20,7 +20,6 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.LongPredicate;
@@ -69,6 +68,12 @@ class PartitionMemoryTest {
         untilRefused("OpenProducer", i -> "topic: 'names' producer_id: '%0100d'".formatted(i));
 
     assertThat(refusal).startsWith("PRODUCER_LIMIT").contains("key:large", "producer-memory-bytes");
+    await()
+        .until(
+            () -> ok(cluster.channel(1), "GetClusterHealth", ""),
+            health ->
+                health.contains("requests were refused") && health.contains("producers prune"));
+    ok(large, "OpenProducer", "topic: 'names' producer_id: '~unnamed'");
     assertThat(ok(large, "Produce", known + 1 + RECORD)).contains("DUPLICATE");
     ok(large, "Produce", known + 2 + RECORD);
     ok(large, "Produce", "topic: 'names'" + RECORD);
@@ -83,18 +88,23 @@ class PartitionMemoryTest {
   }
 
   @Test
-  void shortLivedProducersDisplaceTheOldestSilentOnes() {
+  void shortLivedProducersAreNeverRefusedAndDisplaceOnlyTheirTeamsIdleOnes() {
     create("runs", PARTITIONS, "");
-    IntFunction<String> opening = i -> "topic: 'runs' producer_id: '~%0100d'".formatted(i);
+    ok(small, "OpenProducer", "topic: 'other' producer_id: '~idle'");
 
-    // The bound holds 150 of them. A burst may be refused until the next eviction.
-    IntStream.range(0, 160)
-        .forEach(
-            i ->
-                await()
-                    .pollDelay(Duration.ZERO)
-                    .untilAsserted(() -> ok(large, "OpenProducer", opening.apply(i))));
+    // The bound holds 500 of them, and a full table 1,000.
+    for (int i = 0; i < 900; i++) {
+      ok(large, "OpenProducer", "topic: 'runs' producer_id: '~%0100d'".formatted(i));
+    }
 
+    for (int id : cluster.running()) {
+      MemoryBounds memory = cluster.runningBroker(id).memory();
+      await().until(() -> !memory.isShort(Bound.PRODUCERS));
+    }
+    assertThat(ok(large, "GetProducer", "topic: 'runs' producer_id: '~%0100d'".formatted(0)))
+        .doesNotContain("positions");
+    assertThat(ok(small, "GetProducer", "topic: 'other' producer_id: '~idle'"))
+        .contains("positions");
     ok(cluster.channel(1), "DeleteTopic", "topic: 'runs'");
     awaitHeld(Bound.PRODUCERS, bytes -> bytes == 0);
   }
@@ -157,7 +167,7 @@ class PartitionMemoryTest {
   }
 
   private static String untilRefused(String rpc, IntFunction<String> request) {
-    return IntStream.range(0, 300)
+    return IntStream.range(0, 1_200)
         .mapToObj(i -> new TextCall(large, rpc, request.apply(i)).first())
         .filter(answer -> !answer.startsWith("OK"))
         .findFirst()

@@ -89,8 +89,7 @@ class PartitionManagerTest {
     return new PartitionManager(
         broker,
         partitions,
-        new CoordinatorMachines(
-            view -> {}, new CoordinatorCapacities(MemoryBounds.detached(), () -> 0)),
+        new CoordinatorMachines(view -> {}, new CoordinatorCapacities(MemoryBounds.detached())),
         new LeaderCache(),
         new RepairNote(broker.identity()));
   }

@@ -73,7 +73,9 @@ final class ShareGroups {
     this.cluster = cluster;
     this.coordinators = coordinators;
     this.queues = queues;
-    this.members = new ShareMembers(System::nanoTime, queues.memory().of(Bound.JOBS));
+    this.members =
+        new ShareMembers(
+            System::nanoTime, queues.memory().of(Bound.JOBS), queues.memory().partOf(Bound.JOBS));
     queues
         .memory()
         .watch(

@@ -70,12 +70,12 @@ final class ShareMembers {
   private long sweptNanos;
 
   /**
-   * Members count in the memory of jobs. They may always have an eighth of it, because they finish
-   * jobs.
+   * Members count in the memory of jobs. They may always have an eighth of its part of the pool,
+   * because they finish jobs.
    */
-  ShareMembers(LongSupplier nanoTime, FairShares jobs) {
+  ShareMembers(LongSupplier nanoTime, FairShares jobs, long partBytes) {
     this.jobs = jobs;
-    this.shares = new FairShares(jobs.limit() / 8);
+    this.shares = new FairShares(partBytes / 8);
     this.nanoTime = nanoTime;
     sweptNanos = nanoTime.getAsLong();
   }

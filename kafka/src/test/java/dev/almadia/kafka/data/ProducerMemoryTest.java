@@ -19,39 +19,47 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("integration")
 class ProducerMemoryTest {
+  private static final List<String> VALUES = List.of("a", "b", "c", "d", "e", "f", "g");
+  private static final List<String> STORED =
+      List.of("0:a", "1:b", "2:c", "3:d", "4:e", "5:f", "6:g");
+
   @Test
-  void aRefusedProducerRetriesAndKeepsItsOrder(@TempDir Path folder) throws Exception {
+  void aNewProducerWritesWhileTheMemoryIsFull(@TempDir Path folder) throws Exception {
     try (KafkaCluster cluster = new KafkaCluster(folder, 1).startAll();
         Clients clients = new Clients(cluster.clientConfig())) {
-      for (Bound bound : List.of(Bound.PRODUCERS, Bound.TRANSACTIONS)) {
-        String topic = bound.name();
-        cluster.brokers().createTopic(topic, 1);
-        boolean isTransactional = bound == Bound.TRANSACTIONS;
-        var producer =
-            isTransactional ? clients.transactional("id") : clients.producer("batch.size", 1);
-        FairShares shares = cluster.brokers().runningBroker(1).memory().of(bound);
-        List<String> values = List.of("a", "b", "c", "d", "e", "f", "g");
-        if (isTransactional) {
-          producer.beginTransaction();
-        }
+      cluster.brokers().createTopic("t", 1);
+      var producer = clients.producer("batch.size", 1);
+      FairShares shares = cluster.brokers().runningBroker(1).memory().of(Bound.PRODUCERS);
+      try (FairShares.Holding others = shares.open("topic t")) {
+        others.set(shares.limit());
 
-        try (FairShares.Holding others = shares.open("topic " + topic)) {
-          others.set(shares.limit() / 8 * 7);
-          var sent =
-              values.stream()
-                  .map(value -> producer.send(new ProducerRecord<>(topic, value)))
-                  .toList();
-          await().until(() -> retries(producer) > values.size());
-          assertThat(sent).noneMatch(Future::isDone);
-        }
-
+        VALUES.forEach(value -> producer.send(new ProducerRecord<>("t", value)));
         producer.flush();
-        if (isTransactional) {
-          producer.commitTransaction();
-        }
-        assertThat(clients.read(topic))
-            .containsExactly("0:a", "1:b", "2:c", "3:d", "4:e", "5:f", "6:g");
+
+        assertThat(clients.read("t")).isEqualTo(STORED);
       }
+    }
+  }
+
+  @Test
+  void aRefusedTransactionRetriesAndKeepsItsOrder(@TempDir Path folder) throws Exception {
+    try (KafkaCluster cluster = new KafkaCluster(folder, 1).startAll();
+        Clients clients = new Clients(cluster.clientConfig())) {
+      cluster.brokers().createTopic("t", 1);
+      var producer = clients.transactional("id");
+      FairShares shares = cluster.brokers().runningBroker(1).memory().of(Bound.TRANSACTIONS);
+      producer.beginTransaction();
+      try (FairShares.Holding others = shares.open("topic t")) {
+        others.set(shares.limit() / 8 * 7);
+        var sent =
+            VALUES.stream().map(value -> producer.send(new ProducerRecord<>("t", value))).toList();
+        await().until(() -> retries(producer) > VALUES.size());
+        assertThat(sent).noneMatch(Future::isDone);
+      }
+
+      producer.commitTransaction();
+
+      assertThat(clients.read("t")).isEqualTo(STORED);
     }
   }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class ShareMembersTest {
   private final AtomicLong nowNanos = new AtomicLong();
   private final FairShares jobs = new FairShares(128 << 20);
-  private final ShareMembers members = new ShareMembers(nowNanos::get, jobs);
+  private final ShareMembers members = new ShareMembers(nowNanos::get, jobs, jobs.limit());
 
   /** The member takes a little more than a quarter of a group's memory. */
   private boolean join(String group, String id) {

@@ -204,6 +204,7 @@ final class AppendValidator {
     TransactionHandle staged = part.conditions().transaction();
     RecordIds ids = isSkipped() ? RecordIds.NONE : batch().ids();
     return new PartitionMemory.Growth(
+        write == null ? "" : write.producerId(),
         write == null ? 0 : partition.producers().growthBytes(write.producerId()),
         partition
             .recordIds()

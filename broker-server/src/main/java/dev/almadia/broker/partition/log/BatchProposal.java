@@ -59,7 +59,6 @@ final class BatchProposal implements PartitionProposal {
   private final ProduceMeters meters;
   private final Append part;
   private final PartitionMemory memory;
-  private final MemoryPressure pressure;
   private final MirrorOrigin origin;
   private final long raftGroupId;
 
@@ -80,7 +79,6 @@ final class BatchProposal implements PartitionProposal {
 
   BatchProposal(LocalPartitions shared, long raftGroupId, Append part, PartitionMemory memory) {
     this.memory = memory;
-    this.pressure = shared.pressure;
     this.broker = shared.broker;
     this.router = shared.parts.router();
     this.meters = shared.meters;
@@ -196,23 +194,11 @@ final class BatchProposal implements PartitionProposal {
   private boolean maybeReserve(Place place, PartitionMachine machine, long kafkaBytes) {
     PartitionMemory.Growth growth = validator.growth(place, machine, kafkaBytes);
     Decision<Runnable> room = memory.admit(part.principal(), growth);
-    ProducerWrite write = part.conditions().producer();
     boolean isKafka = part.batch().form() == RecordForm.KAFKA;
-    boolean overtakes =
-        isKafka
-            && write != null
-            && !machine.producers().has(write.producerId())
-            && pressure.overtakes(raftGroupId, write, room.isRefused());
     if (room.isRefused()) {
       admitted =
           Decision.refuse(
               isKafka ? TransactionErrors.kafkaRetriable(room.error().message()) : room.error());
-    } else if (overtakes) {
-      room.value().run();
-      admitted =
-          Decision.refuse(
-              TransactionErrors.kafkaRetriable(
-                  "An earlier batch found no memory; send that one again first"));
     } else {
       unreserve = room.value();
     }

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.config.CacheSize;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.features.Feature;
@@ -14,6 +15,8 @@ import dev.almadia.broker.routing.core.Router;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.shard.StateMachine;
 import dev.almadia.raft.store.LogStore;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -50,6 +53,7 @@ public final class LocalPartitions {
   final Limits limits;
   final ProduceMeters meters;
   final MemoryPressure pressure;
+  final ProducerEviction eviction;
   final UnfinishedEntries unfinished = new UnfinishedEntries(UNFINISHED_BYTES_MAX);
   private final ArrayPool arrays;
   private final ReadPool filterLane;
@@ -65,6 +69,13 @@ public final class LocalPartitions {
     this.parts = parts;
     this.limits = limits;
     pressure = new MemoryPressure(broker);
+    eviction = new ProducerEviction(broker, open.values());
+    broker
+        .memory()
+        .watch(
+            "named producers of a partition",
+            "delete idle names with 'almadia producers prune', or raise max-producers-per-partition",
+            this::mostNames);
     arrays = new ArrayPool(CacheSize.READ_ARRAYS.bytes(broker.memory()));
     broker.memory().countCache(arrays::freeBytes);
     meters = new ProduceMeters(broker.meters());
@@ -155,6 +166,17 @@ public final class LocalPartitions {
     return Features.isUsed(Feature.LOG_TIME_CORRECTION, broker.image())
         ? broker.agingMillis(windowMs)
         : Long.MAX_VALUE;
+  }
+
+  private FairShares.Usage mostNames() {
+    List<FairShares.Share> most =
+        open.values().stream()
+            .map(partition -> partition.memory().names())
+            .max(Comparator.comparingLong(FairShares.Share::held))
+            .stream()
+            .toList();
+    return new FairShares.Usage(
+        limits.producersMax(), most.isEmpty() ? 0 : most.get(0).held(), most);
   }
 
   private long sum(ToLongFunction<PartitionMachine> count) {

@@ -11,6 +11,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.partition.core.producer.EvictionPlan;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.PartitionProducers;
 import dev.almadia.broker.partition.core.recordid.DedupSetting;
@@ -40,9 +41,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Nothing is refused before {@link Feature#OWNERS}, because nothing could be freed.
  */
 public final class PartitionMemory {
-  /** Clients give up a batch much sooner: Kafka's after two minutes, librdkafka after five. */
-  private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(15);
-
   /**
    * The pause between evictions doubles while they find nothing, so that the partition can sleep.
    */
@@ -50,7 +48,7 @@ public final class PartitionMemory {
 
   private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
-  /** An owner gives up idle state if it cannot grow by so much. */
+  /** An owner gives up expired record ids and spare runs if it cannot grow by so much. */
   private static final int IDLE_PERCENT = 33;
 
   /** It gives up what helps late resends only just before it is refused. */
@@ -59,15 +57,14 @@ public final class PartitionMemory {
   /** A partition with fewer outcomes refuses no commit and no abort. */
   private static final int FREE_OUTCOME_BYTES = 32 * Outcomes.OUTCOME_BYTES;
 
-  /** A displaced producer cannot learn the outcome of a resend, so a recent writer stays. */
-  private static final long SILENT_MS = TimeUnit.MINUTES.toMillis(1);
-
-  private static final int TRANSIENTS_KEPT_MIN = 16;
-
   private static final int ENTRY_BYTES = 1024;
 
-  /** The heap that an entry would add. */
-  record Growth(long producerBytes, long idBytes, long transactionBytes) {}
+  /**
+   * The heap that an entry would add.
+   *
+   * @param producerId empty if the entry has no producer
+   */
+  record Growth(String producerId, long producerBytes, long idBytes, long transactionBytes) {}
 
   private static final Decision<Runnable> FREE = Decision.accept(() -> {});
 
@@ -85,13 +82,10 @@ public final class PartitionMemory {
   // Both threads set it; a lost update only moves the next eviction.
   private volatile long pauseNanos;
 
-  // The limit of transient producers while a refusal is near; otherwise 0. Both threads set it.
-  private volatile int transientsKept;
-
-  // The count of openings at the last mark, and at the one before, which is at least IDLE_MS old.
-  private long markNanos;
-  private long markedOpenings;
-  private long oldOpenings;
+  // The shard thread writes them; any thread reads them.
+  private volatile long evictableBytes;
+  private volatile long oldestUseMs = Long.MAX_VALUE;
+  private volatile int namedCount;
 
   PartitionMemory(LocalPartitions shared, long raftGroupId) {
     this.shared = shared;
@@ -103,11 +97,14 @@ public final class PartitionMemory {
 
   /** Begins to count a replica that does not run yet. Any thread. */
   void open(PartitionMachine machine) {
-    markNanos = broker.nanoTime();
-    lastEvictionNanos = markNanos;
+    lastEvictionNanos = broker.nanoTime();
+    machine.producers().dateOpeningsBy(broker::wallMillis);
     followTopic();
     machine.onMemoryChange(
         () -> {
+          evictableBytes = machine.producers().evictableBytes();
+          oldestUseMs = machine.producers().oldestUseMs();
+          namedCount = machine.producers().namedCount();
           producers.count(machine.owners().getProducers(), machine.producerBytes());
           transactions.count(machine.owners().getTransactions(), machine.transactionBytes());
         });
@@ -121,7 +118,7 @@ public final class PartitionMemory {
 
   /**
    * Admits an entry, and reserves its heap. The caller runs the result when it knows the entry's
-   * fate.
+   * fate. A new Kafka or transient producer always passes, and idle ones make room for it.
    */
   Decision<Runnable> admit(String principal, Growth growth) {
     long producerBytes = growth.producerBytes() + growth.idBytes();
@@ -130,28 +127,22 @@ public final class PartitionMemory {
     }
     // A broker writes for all teams.
     String writer = principal.equals(Caller.SYSTEM.principal()) ? Caller.NOBODY : principal;
+    boolean isEvictable = PartitionProducers.isEvictable(growth.producerId());
     Decision<Ok> room =
         producers.check(
             writer,
-            producerBytes,
+            isEvictable ? growth.idBytes() : producerBytes,
             growth.idBytes() > 0
                 ? ErrorReason.ERROR_REASON_RECORD_ID_LIMIT
                 : ErrorReason.ERROR_REASON_PRODUCER_LIMIT);
     if (room.isRefused()) {
-      return refuse(
-          Bound.PRODUCERS,
-          room.error()
-              .withAdvice(
-                  "idle transient and Kafka producers go after 15 minutes, named ones only with their topic"));
+      return refuse(Bound.PRODUCERS, room.error());
     }
     room =
         transactions.check(
             writer, growth.transactionBytes(), ErrorReason.ERROR_REASON_TRANSACTION_LIMIT);
     if (room.isRefused()) {
       return refuse(Bound.TRANSACTIONS, room.error());
-    }
-    if (growth.producerBytes() > 0) {
-      pauseNanos = PAUSE_NANOS_MIN;
     }
     FairShares.Holding ofProducers = producers.reserve(writer, producerBytes);
     FairShares.Holding ofTransactions = transactions.reserve(writer, growth.transactionBytes());
@@ -160,6 +151,9 @@ public final class PartitionMemory {
           ofProducers.close();
           ofTransactions.close();
           recordOwners();
+          if (isEvictable && growth.producerBytes() > 0) {
+            shared.eviction.turn();
+          }
         });
   }
 
@@ -180,7 +174,7 @@ public final class PartitionMemory {
   }
 
   private Decision<Runnable> refuse(Bound bound, BrokerError error) {
-    shared.pressure.refused(bound);
+    broker.memory().refusals().note(error);
     pauseNanos = PAUSE_NANOS_MIN;
     return Decision.refuse(error.with("setting", bound.setting().key()));
   }
@@ -192,8 +186,8 @@ public final class PartitionMemory {
   /** Proposes what is due. The timer thread calls it for leaders and followers. */
   public void turn(GroupView view) {
     TopicImage topic = followTopic();
-    if (transientsKept > 0 && !(view.leads() && isNearRefusal())) {
-      transientsKept = 0;
+    if (isEnabled()) {
+      shared.eviction.turn();
     }
     if (!view.leads()) {
       producers.clearVotes();
@@ -202,7 +196,7 @@ public final class PartitionMemory {
       recordOwners();
       if (broker.nanoTime() - lastEvictionNanos >= pauseNanos && needsEviction()) {
         lastEvictionNanos = broker.nanoTime();
-        propose((place, machine) -> draftEviction(topic, place, machine));
+        proposeAlone((place, machine) -> draftEviction(topic, place, machine));
       }
     }
   }
@@ -226,24 +220,41 @@ public final class PartitionMemory {
             && (shared.pressure.isShort(Bound.PRODUCERS) || producers.lacksRoomFor(IDLE_PERCENT)));
   }
 
-  /** Among many equal owners, each has room for its own percents until the bound is almost full. */
-  private boolean isNearRefusal() {
-    FairShares shares = broker.memory().of(Bound.PRODUCERS);
-    return producers.lacksRoomFor(RESENDS_PERCENT)
-        || (shares.used() > shares.limit() / 8 * 7
-            && shared.pressure.isAmongLargest(Bound.PRODUCERS, producers.owner()));
+  /** Any thread. */
+  EvictionPlan.Evictable evictable() {
+    return new EvictionPlan.Evictable(producers.owner(), evictableBytes, oldestUseMs);
+  }
+
+  /** The number of named producers. Any thread. */
+  FairShares.Share names() {
+    return new FairShares.Share(producers.topic(), namedCount);
+  }
+
+  /** Any thread. */
+  boolean leads() {
+    GroupView view = shared.get(raftGroupId).view();
+    return view != null && view.leads();
+  }
+
+  /** Evicts the producers that have been idle since this time, and then calls back. Any thread. */
+  void evictProducers(long untilMs, Runnable ended) {
+    propose(
+        (place, machine) ->
+            controlOf(
+                StateEviction.newBuilder().addAllProducerIds(machine.producers().idle(untilMs))),
+        ended);
   }
 
   /** Whether the partition should give up what it keeps of ended transactions. Any thread. */
   boolean isShortOfTransactions() {
     return transactions.bytes() > 0
         && (transactions.lacksRoomFor(RESENDS_PERCENT)
-            || shared.pressure.isAmongLargest(Bound.TRANSACTIONS, transactions.owner()));
+            || shared.pressure.isAmongLargest(transactions.owner()));
   }
 
   private void recordOwners() {
     if (producers.needsOwnerEntry() || transactions.needsOwnerEntry()) {
-      propose(
+      proposeAlone(
           (place, machine) ->
               PartitionControl.newBuilder()
                   .setOwners(
@@ -265,20 +276,8 @@ public final class PartitionMemory {
     machine.recordIds().enterTerm(place.term());
     StateEviction.Builder eviction =
         StateEviction.newBuilder().setIdsExpiredMs(machine.recordIds().evictableMs(limits));
-    if (broker.nanoTime() - markNanos >= TimeUnit.MILLISECONDS.toNanos(IDLE_MS)) {
-      markNanos = broker.nanoTime();
-      oldOpenings = markedOpenings;
-      markedOpenings = machine.producers().openings();
-    }
-    if (producers.lacksRoomFor(IDLE_PERCENT)
-        || shared.pressure.isAmongLargest(Bound.PRODUCERS, producers.owner())) {
-      eviction.addAllProducerIds(
-          machine.producers().idle(broker.agingMillis(IDLE_MS) - IDLE_MS, oldOpenings));
-    }
-    if (isNearRefusal()) {
-      eviction
-          .addAllProducerIds(displaced(machine.producers()))
-          .setRunsKept(machine.producers().hasSpareRuns() ? PartitionProducers.RUNS_RESERVED : 0);
+    if (machine.producers().hasSpareRuns() && broker.memory().isShort(Bound.PRODUCERS)) {
+      eviction.setRunsKept(PartitionProducers.RUNS_KEPT);
     }
     if (isShortOfTransactions()) {
       Outcomes outcomes = machine.staged().outcomes();
@@ -287,33 +286,30 @@ public final class PartitionMemory {
           .setOutcomesTimeMs(outcomes.hasDeadlineUpTo(nowMs) ? nowMs : 0)
           .setMarkers(machine.kafka().markers().heapBytes() > 0);
     }
-    boolean isEmpty = eviction.build().getSerializedSize() == 0;
-    pauseNanos = Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (isEmpty ? 2 * pauseNanos : 0));
-    return isEmpty
+    PartitionControl.Builder control = controlOf(eviction);
+    pauseNanos =
+        Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (control.hasEviction() ? 0 : 2 * pauseNanos));
+    return control;
+  }
+
+  private static PartitionControl.Builder controlOf(StateEviction.Builder eviction) {
+    return eviction.build().getSerializedSize() == 0
         ? PartitionControl.newBuilder()
         : PartitionControl.newBuilder().setEviction(eviction);
   }
 
-  /**
-   * Each short-lived client leaves a transient producer in all partitions. Near a refusal, new ones
-   * displace the oldest, as in a full table. An eighth goes at once, which makes room until the
-   * next turn.
-   */
-  private List<String> displaced(PartitionProducers known) {
-    int kept = transientsKept;
-    if (kept == 0) {
-      kept = Math.max(TRANSIENTS_KEPT_MIN, known.transientCount() / 8 * 7);
-      transientsKept = kept;
+  /** Proposes one entry at a time. A later turn repeats one that fails. */
+  private void proposeAlone(
+      BiFunction<Proposal.Place, PartitionMachine, PartitionControl.Builder> drafter) {
+    if (isProposing.compareAndSet(false, true)) {
+      propose(drafter, () -> isProposing.set(false));
     }
-    return known.displaced(kept, broker.agingMillis(SILENT_MS) - SILENT_MS);
   }
 
-  /** Proposes one entry at a time, unless it is empty. A later turn repeats one that fails. */
+  /** Proposes an entry, unless it is empty. */
   private void propose(
-      BiFunction<Proposal.Place, PartitionMachine, PartitionControl.Builder> drafter) {
-    if (!isProposing.compareAndSet(false, true)) {
-      return;
-    }
+      BiFunction<Proposal.Place, PartitionMachine, PartitionControl.Builder> drafter,
+      Runnable ended) {
     TransactionProposal.Step<Ok> step =
         (proposal, place, machine) -> {
           PartitionControl.Builder control = drafter.apply(place, machine);
@@ -324,7 +320,7 @@ public final class PartitionMemory {
         };
     Async.whenDone(
         new TransactionProposal<>(shared, raftGroupId, List.of(), ENTRY_BYTES, step).start(),
-        ok -> isProposing.set(false),
-        error -> isProposing.set(false));
+        ok -> ended.run(),
+        error -> ended.run());
   }
 }

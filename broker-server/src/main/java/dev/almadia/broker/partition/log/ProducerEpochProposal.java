@@ -73,13 +73,18 @@ final class ProducerEpochProposal implements PartitionProposal {
     if (request.getInherited() && known.mayHaveEvictedTransient(opening.producerId())) {
       return null;
     }
+    if (!request.getInherited() && opening.epoch() <= known.deletedEpoch(opening.producerId())) {
+      return null;
+    }
     Verdict verdict =
         known.validateOpening(
             term, opening.producerId(), opening.epoch(), opening.session(), producersMax);
     if (verdict instanceof Verdict.Append) {
       long bytes = known.growthBytes(opening.producerId());
       Decision<Runnable> room =
-          memory.admit(request.getPrincipal(), new PartitionMemory.Growth(bytes, 0, 0));
+          memory.admit(
+              request.getPrincipal(),
+              new PartitionMemory.Growth(opening.producerId(), bytes, 0, 0));
       if (room.isRefused()) {
         refusal =
             room.error()
@@ -125,7 +130,9 @@ final class ProducerEpochProposal implements PartitionProposal {
     boolean isOurs = state.session() == opening.session();
     boolean isOpen = isOurs && state.epoch() == opening.epoch();
     // An earlier call of the same opening may have got further: then that epoch is ours.
-    long othersEpoch = isOurs ? state.epoch() - 1 : state.epoch();
+    long othersEpoch =
+        Math.max(
+            isOurs ? state.epoch() - 1 : state.epoch(), known.deletedEpoch(opening.producerId()));
     reply.complete(
         isOpen || request.getInherited()
             ? PartitionOpening.newBuilder()

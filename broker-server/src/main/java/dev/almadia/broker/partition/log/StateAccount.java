@@ -58,6 +58,10 @@ final class StateAccount {
     return recorded.isEmpty() ? topic : recorded;
   }
 
+  synchronized String topic() {
+    return topic;
+  }
+
   synchronized long bytes() {
     return bytes;
   }
@@ -78,7 +82,7 @@ final class StateAccount {
         BrokerError.of(
             reason,
             ("The writers of this topic have used their share of the memory for " + bound.content())
-                + ("; " + bound.remedy() + ", or raise " + bound.setting().key()),
+                + ("; " + bound.remedy() + ", or raise " + memory.raisedBy(bound).key()),
             "resource",
             bound.setting().key(),
             "limit",

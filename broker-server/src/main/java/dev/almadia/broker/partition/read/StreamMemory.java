@@ -30,6 +30,7 @@ public final class StreamMemory {
   private final FairShares shares;
   private final String principal;
   private final FairShares.Holding partitions;
+  private final FairShares.Holding borrowed;
   private final FairShares.Holding records;
 
   private int partitionCount;
@@ -45,11 +46,13 @@ public final class StreamMemory {
     shares = memory.of(Bound.RESPONSES);
     principal = call.caller().principal();
     partitions = memory.of(Bound.CALLS).open(principal);
+    borrowed = memory.lentToCalls().open(principal);
     records = shares.open(principal);
     call.context()
         .addListener(
             ended -> {
               partitions.close();
+              borrowed.close();
               records.close();
             },
             Runnable::run);
@@ -57,11 +60,23 @@ public final class StreamMemory {
 
   /** Counts the stream's partitions, or refuses more of them. */
   public Decision<Ok> countPartitions(int count) {
-    if (count != partitionCount && !partitions.trySet((long) count * PARTITION_BYTES)) {
+    if (count != partitionCount && !tryCount((long) count * PARTITION_BYTES)) {
       return Decision.refuse(memory.throttled(Bound.CALLS, principal));
     }
     partitionCount = count;
     return Decision.ok();
+  }
+
+  /** Beyond half of the memory for calls, a principal's partitions borrow from stored state. */
+  private boolean tryCount(long bytes) {
+    long more = bytes - partitions.amount() - borrowed.amount();
+    if (more <= 0) {
+      borrowed.set(Math.max(0, borrowed.amount() + more));
+      partitions.set(bytes - borrowed.amount());
+      return true;
+    }
+    return (memory.of(Bound.CALLS).spare(principal) < 2 * more && borrowed.tryGrow(more))
+        || partitions.tryGrow(more);
   }
 
   /** The size of the buffer for {@link ReadTurns}. */

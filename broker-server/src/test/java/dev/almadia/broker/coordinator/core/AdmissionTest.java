@@ -72,7 +72,7 @@ class AdmissionTest {
                     bytes,
                     Bound.TRANSACTIONS.setting().key(),
                     bytes)));
-    capacities = new CoordinatorCapacities(memory, () -> 0);
+    capacities = new CoordinatorCapacities(memory);
     machine = new CoordinatorMachine(new ToyCoordinator(), capacities.open(1));
     machine.restore(checkpoint);
   }

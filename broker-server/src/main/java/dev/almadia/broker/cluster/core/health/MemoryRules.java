@@ -6,12 +6,14 @@ import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.BoundUse;
 import dev.almadia.v1.Finding;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BinaryOperator;
 
-/** Warns before a shared limit refuses its largest user. */
+/** Warns before a shared limit refuses its largest user, and for a while after a refusal. */
 public final class MemoryRules {
   private static final int WARNING_PERCENT = 80;
 
@@ -30,9 +32,13 @@ public final class MemoryRules {
   /** Replicas hold the same state, so each limit has one finding, for its fullest broker. */
   public static List<Finding> apply(Map<Integer, BrokerReading> readings) {
     Map<String, OnBroker> fullest = new LinkedHashMap<>();
+    Set<String> refused = new HashSet<>();
     readings.forEach(
         (brokerId, reading) -> {
           for (BoundUse use : reading.status().getBoundsList()) {
+            if (use.getHasRefused()) {
+              refused.add(use.getContent());
+            }
             fullest.merge(
                 use.getContent(),
                 new OnBroker(brokerId, use),
@@ -40,13 +46,16 @@ public final class MemoryRules {
           }
         });
     FindingList found = new FindingList();
-    fullest.values().stream()
-        .filter(one -> one.percent() >= WARNING_PERCENT)
-        .forEach(one -> warn(found, one));
+    fullest.forEach(
+        (content, one) -> {
+          if (one.percent() >= WARNING_PERCENT || refused.contains(content)) {
+            warn(found, one, refused.contains(content));
+          }
+        });
     return found.toList();
   }
 
-  private static void warn(FindingList found, OnBroker one) {
+  private static void warn(FindingList found, OnBroker one, boolean hasRefused) {
     BoundUse use = one.use();
     boolean isCount = use.getSetting().isEmpty();
     String limit =
@@ -66,6 +75,7 @@ public final class MemoryRules {
                             + one.percentOf(share.getHeld())
                             + " %")
             .orElse("");
+    String raisedBy = use.getRaisedBy().isEmpty() ? use.getSetting() : use.getRaisedBy();
     // The holder may be a topic. With this resource, a viewer with patterns sees only the code.
     found.add(
         "MEMORY_NEARLY_FULL",
@@ -77,7 +87,8 @@ public final class MemoryRules {
             + " % of its limit of "
             + limit
             + use.getContent()
-            + holder,
-        use.getRemedy() + (isCount ? "" : ", or raise " + use.getSetting()));
+            + holder
+            + (hasRefused ? "; requests were refused in the last five minutes" : ""),
+        use.getRemedy() + (isCount ? "" : ", or raise " + raisedBy));
   }
 }

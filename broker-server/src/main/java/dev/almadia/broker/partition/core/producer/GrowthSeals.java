@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.internal.v1.Seal;
 import dev.almadia.internal.v1.SealState;
 import dev.almadia.v1.ErrorReason;
+import java.util.List;
 
 /**
  * The seals of a partition, derived from its log. One thread.
@@ -66,6 +67,13 @@ public final class GrowthSeals {
                       .putAllLastSequences(producers.lastRoutedSequences()))
               .build());
     }
+  }
+
+  /** A name that is used again starts at sequence 1, which must not pass for a resend. */
+  void forget(List<String> producerIds) {
+    SealState.Builder rest = state.toBuilder();
+    rest.getSealsBuilderList().forEach(seal -> producerIds.forEach(seal::removeLastSequences));
+    restore(rest.build());
   }
 
   private int applied() {

@@ -21,6 +21,7 @@ import dev.almadia.internal.v1.MirrorStamp;
 import dev.almadia.internal.v1.MirrorState;
 import dev.almadia.internal.v1.PartitionControl;
 import dev.almadia.internal.v1.PartitionMemoryState;
+import dev.almadia.internal.v1.ProducerDeletion;
 import dev.almadia.internal.v1.QueueStep;
 import dev.almadia.internal.v1.Release;
 import dev.almadia.internal.v1.Segment;
@@ -99,9 +100,7 @@ public final class PartitionMachine implements StateMachine {
   }
 
   PartitionMemoryState memoryState() {
-    var state =
-        PartitionMemoryState.newBuilder()
-            .setEvictedTransients(producers.table().evictedTransients());
+    PartitionMemoryState.Builder state = producers.table().memoryState();
     return (owners.getSerializedSize() == 0 ? state : state.setOwners(owners)).build();
   }
 
@@ -254,7 +253,7 @@ public final class PartitionMachine implements StateMachine {
       case MIRROR -> applyMirror(control.getMirror());
       case OWNERS -> owners = PartitionCheckpoint.known(control.getOwners());
       case EVICTION -> evict(PartitionCheckpoint.known(control.getEviction()));
-      case DELETION -> throw new NewerVersionException("a deletion of producers");
+      case DELETION -> delete(PartitionCheckpoint.known(control.getDeletion()));
       case CLOSE -> staged.close(control.getClose());
       case RELEASE -> {
         staged.release(control.getRelease());
@@ -291,6 +290,12 @@ public final class PartitionMachine implements StateMachine {
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("not a control entry: " + e.getMessage(), e);
     }
+  }
+
+  private void delete(ProducerDeletion deletion) {
+    producers.table().delete(deletion.getProducerIdsList());
+    seals.forget(deletion.getProducerIdsList());
+    producerCount = producers.size();
   }
 
   private void evict(StateEviction eviction) {
@@ -394,7 +399,7 @@ public final class PartitionMachine implements StateMachine {
     mirror.apply(parts.mirror());
     appliedEnd = 0;
     owners = parts.memory().getOwners();
-    producers.restore(parts.producers(), parts.memory().getEvictedTransients());
+    producers.restore(parts.producers(), parts.memory());
     staged.restore(parts.staging());
     recordIds.restore(state, parts.recordIdsStart());
     growth.restore(parts.timeMs(), parts.logBytes());

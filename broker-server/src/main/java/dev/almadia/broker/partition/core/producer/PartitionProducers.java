@@ -3,11 +3,13 @@ package dev.almadia.broker.partition.core.producer;
 
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.producer.Verdict.Refusal;
+import dev.almadia.internal.v1.PartitionMemoryState;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,13 +24,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionProducers {
   /**
-   * So many runs and spans count for a producer from its start, because its writes are never
-   * refused. Any more can be evicted. A Kafka producer resends at most five batches.
+   * While memory is short, each producer keeps so many runs and spans. A Kafka producer resends at
+   * most five batches.
    */
-  public static final int RUNS_RESERVED = 5;
+  public static final int RUNS_KEPT = 5;
 
-  /** A pending entry, with the producer's previous pending state; null if it had none. */
-  private record Pending(String producerId, @Nullable PendingState before) {}
+  /** Fewer states above {@link #RUNS_KEPT} are not worth an entry. */
+  private static final int LONG_STATES_MIN = 16;
+
+  /**
+   * A pending entry.
+   *
+   * @param before the producer's previous pending state; null if it had none
+   * @param isNew whether it adds a lasting producer
+   */
+  private record Pending(String producerId, @Nullable PendingState before, boolean isNew) {}
 
   /** A producer's state including its pending entries, and the number of those entries. */
   private record PendingState(ProducerState state, int entries) {}
@@ -47,8 +57,6 @@ public final class PartitionProducers {
 
   /** Term of all pending entries; 0 after they were cleared. */
   private long term;
-
-  private long openings;
 
   public PartitionProducers() {
     this(FrozenLimits.TRANSIENT_PRODUCERS_MAX, producerId -> false);
@@ -85,6 +93,14 @@ public final class PartitionProducers {
     enterTerm(leaderTerm);
     Verdict verdict = ProducerRules.validateOpening(state(producerId), epoch, session);
     return limited(verdict, producerId, producersMax);
+  }
+
+  /**
+   * The epoch that an opening must exceed because its name may have been deleted; 0 if the name is
+   * known. Otherwise an instance from before the deletion could pass for the new one.
+   */
+  public long deletedEpoch(String producerId) {
+    return isNewLasting(producerId) ? table.deletedEpoch() : 0;
   }
 
   private Verdict limited(Verdict verdict, String producerId, int producersMax) {
@@ -133,10 +149,9 @@ public final class PartitionProducers {
     PendingState before = pendingStates.get(producerId);
     pendingStates.put(
         producerId, new PendingState(after, before == null ? 1 : before.entries() + 1));
-    if (before == null && isNewLasting(producerId)) {
-      pendingNewProducers++;
-    }
-    pending.addLast(new Pending(producerId, before));
+    boolean isNew = before == null && isNewLasting(producerId);
+    pendingNewProducers += isNew ? 1 : 0;
+    pending.addLast(new Pending(producerId, before, isNew));
     return mark;
   }
 
@@ -157,7 +172,7 @@ public final class PartitionProducers {
         pendingStates.put(last.producerId(), before);
       } else {
         pendingStates.remove(last.producerId());
-        pendingNewProducers -= isNewLasting(last.producerId()) ? 1 : 0;
+        pendingNewProducers -= last.isNew() ? 1 : 0;
       }
     }
   }
@@ -172,9 +187,8 @@ public final class PartitionProducers {
 
   /** Applies a committed entry with a producer's records. */
   public void apply(long entryTerm, ProducerStamp stamp, long firstOffset, long appendMs) {
-    boolean wasNew = isNewLasting(stamp.producerId());
     table.append(stamp, firstOffset, appendMs);
-    applied(entryTerm, stamp.producerId(), wasNew);
+    applied(entryTerm, stamp.producerId());
   }
 
   /** Applies a Kafka marker. No batch of its producer is drafted while it is pending. */
@@ -188,13 +202,11 @@ public final class PartitionProducers {
   }
 
   public void applyOpening(long entryTerm, String producerId, long epoch, long session) {
-    boolean wasNew = isNewLasting(producerId);
     table.open(producerId, epoch, session);
-    openings += ProducerTable.isTransient(producerId) ? 1 : 0;
-    applied(entryTerm, producerId, wasNew);
+    applied(entryTerm, producerId);
   }
 
-  private void applied(long entryTerm, String producerId, boolean wasNew) {
+  private void applied(long entryTerm, String producerId) {
     if (entryTerm != term || pending.isEmpty()) {
       return;
     }
@@ -203,7 +215,7 @@ public final class PartitionProducers {
       throw new IllegalStateException(
           "applied records of " + producerId + ", appended were those of " + first.producerId());
     }
-    pendingNewProducers -= wasNew ? 1 : 0;
+    pendingNewProducers -= first.isNew() ? 1 : 0;
     PendingState left = pendingStates.get(producerId);
     if (left == null || left.entries() == 1) {
       pendingStates.remove(producerId);
@@ -223,6 +235,11 @@ public final class PartitionProducers {
 
   public boolean has(String producerId) {
     return table.has(producerId);
+  }
+
+  /** Whether the producer has entries that are not applied yet. */
+  public boolean isPending(String producerId) {
+    return pendingStates.containsKey(producerId);
   }
 
   /** A producer's state without its pending entries. */
@@ -245,42 +262,39 @@ public final class PartitionProducers {
     return pendingStates.containsKey(producerId) ? 0 : table.growthBytes(producerId);
   }
 
-  /** How many openings of transient producers this instance has applied. */
-  public long openings() {
-    return openings;
+  /** Whether this id names a transient or Kafka producer. */
+  public static boolean isEvictable(String producerId) {
+    return !ProducerTable.isLasting(producerId);
   }
 
-  /**
-   * The producers that may be evicted, and have stored nothing after this time.
-   *
-   * @param oldOpenings {@link #openings} at that time. An opening has no time, so each later one
-   *     spares one of the last transient producers.
-   */
-  public List<String> idle(long untilMs, long oldOpenings) {
-    return table
-        .idle(untilMs, openings - oldOpenings)
-        .filter(id -> !pendingStates.containsKey(id))
-        .toList();
+  /** An opening has no time in the log, so this clock says since when its producer is idle. */
+  public void dateOpeningsBy(LongSupplier wallMillis) {
+    table.dateOpeningsBy(wallMillis);
   }
 
-  public int transientCount() {
-    return table.transientIds().size();
+  /** The producers that may be evicted, and have not been active after this time. */
+  public List<String> idle(long untilMs) {
+    return table.idle(untilMs).filter(id -> !isPending(id)).toList();
   }
 
-  /**
-   * The transient producers before the newest {@code kept} that have stored nothing after this
-   * time.
-   */
-  public List<String> displaced(int kept, long untilMs) {
-    return table.transientIds().stream()
-        .limit(Math.max(0, transientCount() - kept))
-        .filter(id -> applied(id).lastAppendMs() <= untilMs && !pendingStates.containsKey(id))
-        .toList();
+  /** When the longest idle transient or Kafka producer was active; the maximum without one. */
+  public long oldestUseMs() {
+    return table.oldestUseMs();
   }
 
-  /** Whether a producer has more runs or spans than {@link #RUNS_RESERVED}. */
+  /** The heap of the transient and Kafka producers. */
+  public long evictableBytes() {
+    return table.evictableBytes();
+  }
+
+  /** Number of named producers that are applied. */
+  public int namedCount() {
+    return table.lastingSize();
+  }
+
+  /** Whether keeping {@link #RUNS_KEPT} would shorten an eighth of the named producers. */
   public boolean hasSpareRuns() {
-    return table.hasSpareRuns();
+    return table.longStates() >= Math.max(LONG_STATES_MIN, table.lastingSize() / 8);
   }
 
   ProducerTable table() {
@@ -298,11 +312,11 @@ public final class PartitionProducers {
 
   /** Replaces the state with a {@link #checkpoint}. */
   public void restore(byte[] state) {
-    restore(state, false);
+    restore(state, PartitionMemoryState.getDefaultInstance());
   }
 
-  void restore(byte[] state, boolean evictedTransients) {
+  void restore(byte[] state, PartitionMemoryState memory) {
     clearPending();
-    table.replace(ProducerTableCodec.decode(state), evictedTransients);
+    table.replace(ProducerTableCodec.decode(state), memory);
   }
 }

@@ -123,7 +123,7 @@ public final class ProducerErrors {
             + topic
             + "' is new, and the partition has "
             + producersMax
-            + " producers already",
+            + " producers already; delete idle names with 'almadia producers prune'",
         "producer_id",
         producerId,
         "limit",

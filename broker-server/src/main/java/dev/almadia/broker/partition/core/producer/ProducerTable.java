@@ -2,23 +2,22 @@
 package dev.almadia.broker.partition.core.producer;
 
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
+import dev.almadia.internal.v1.PartitionMemoryState;
 import dev.almadia.internal.v1.StateEviction;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
-import java.util.function.Predicate;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * All producers of a partition, derived from its committed entries. The same entries give the same
- * table, in the same order, on every broker. One thread.
+ * table, in the same order, on every broker. It holds their states encoded. One thread.
  *
  * <p>Lasting producers never expire: one may return after years, and its first resend must be
  * recognized. Only the newest transient producers are kept. That is safe because they must be
@@ -26,20 +25,32 @@ import org.jspecify.annotations.Nullable;
  * replicas would diverge.
  */
 final class ProducerTable {
-  private static final int PRODUCER_BYTES = 232;
-  private static final int RUN_BYTES = 68;
-  private static final int SPAN_BYTES = 40;
+  /** The heap of an evictable producer's objects, without its name and state. */
+  private static final int EVICTABLE_BYTES = 136;
+
+  private static final int STEP_BYTES = 256;
+
+  /** What a state is expected to take once its producer has written. */
+  private static final int STATE_BYTES = 48;
+
+  /**
+   * A transient or Kafka producer.
+   *
+   * @param usedMs when it was last active. It only guides the leader's choice of an eviction, so
+   *     replicas may differ.
+   */
+  @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
+  private record Evictable(byte[] state, long usedMs) {}
 
   private final int transientMax;
 
-  /** Non-transient producers by id; never removed. */
-  private NavigableMap<String, ProducerState> lasting = new TreeMap<>();
+  private PackedProducers lasting = new PackedProducers();
 
   /** Transient producers, least recently active first. */
-  private Map<String, ProducerState> transients = new LinkedHashMap<>();
+  private Map<String, Evictable> transients = new LinkedHashMap<>();
 
   /** Kafka's producers, likewise. They are kept apart, so that they evict no transient producer. */
-  private Map<String, ProducerState> kafka = new LinkedHashMap<>();
+  private Map<String, Evictable> kafka = new LinkedHashMap<>();
 
   /** The highest id of an evicted Kafka producer; -1 if there is none. Ids rise with time. */
   private long kafkaEvictedMax = -1;
@@ -50,7 +61,20 @@ final class ProducerTable {
   /** Whether a transient producer was evicted although the table had room. */
   private boolean evictedTransients;
 
-  private long heapBytes;
+  private long deletedEpoch;
+  private long evictableBytes;
+
+  /**
+   * How many lasting producers have more runs or spans than {@link PartitionProducers#RUNS_KEPT}.
+   */
+  private int longStates;
+
+  /** Dates openings, whose entries have no time. */
+  private LongSupplier wallMillis = () -> 0;
+
+  // One write asks for its producer's state several times.
+  private String decodedId = "";
+  private ProducerState decoded = ProducerState.NEW;
 
   /**
    * An empty one.
@@ -62,20 +86,22 @@ final class ProducerTable {
     this.transientMax = transientMax;
   }
 
+  void dateOpeningsBy(LongSupplier clock) {
+    wallMillis = clock;
+  }
+
   /** Whether this id names a transient producer, which may be evicted. */
   static boolean isTransient(String producerId) {
     return producerId.startsWith(ProducerClaim.TRANSIENT);
   }
 
-  private Map<String, ProducerState> kindOf(String producerId) {
-    return KafkaProducers.isKafka(producerId)
-        ? kafka
-        : isTransient(producerId) ? transients : lasting;
-  }
-
   /** Whether this id names a producer that is never evicted. */
   static boolean isLasting(String producerId) {
     return !isTransient(producerId) && !KafkaProducers.isKafka(producerId);
+  }
+
+  private Map<String, Evictable> kindOf(String evictableId) {
+    return KafkaProducers.isKafka(evictableId) ? kafka : transients;
   }
 
   /** False if this Kafka producer is known, or was certainly never evicted. */
@@ -95,18 +121,44 @@ final class ProducerTable {
   /** The last sequence of each producer that lets the broker route, sorted by id. */
   Map<String, Long> lastRoutedSequences() {
     Map<String, Long> last = new TreeMap<>();
-    Stream.concat(lasting.entrySet().stream(), transients.entrySet().stream())
-        .filter(one -> one.getValue().numbering() == ProducerState.Numbering.ROUTED)
-        .forEach(one -> last.put(one.getKey(), one.getValue().lastSequence()));
+    BiConsumer<String, byte[]> visitor =
+        (id, encoded) -> {
+          ProducerState state = ProducerTableCodec.stateOf(encoded);
+          if (state.numbering() == ProducerState.Numbering.ROUTED) {
+            last.put(id, state.lastSequence());
+          }
+        };
+    lasting.forEach(visitor);
+    transients.forEach((id, one) -> visitor.accept(id, one.state()));
     return last;
   }
 
+  /** It is {@link ProducerState#NEW} itself exactly if the producer is unknown. */
   ProducerState state(String producerId) {
-    return kindOf(producerId).getOrDefault(producerId, ProducerState.NEW);
+    if (!producerId.equals(decodedId)) {
+      byte[] encoded = encodedState(producerId);
+      decoded = encoded == null ? ProducerState.NEW : ProducerTableCodec.stateOf(encoded);
+      decodedId = producerId;
+    }
+    return decoded;
   }
 
+  private byte @Nullable [] encodedState(String producerId) {
+    if (isLasting(producerId)) {
+      return lasting.get(producerId);
+    }
+    Evictable known = kindOf(producerId).get(producerId);
+    return known == null ? null : known.state();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // see state
   boolean has(String producerId) {
-    return kindOf(producerId).containsKey(producerId);
+    return state(producerId) != ProducerState.NEW;
+  }
+
+  private void forgetDecoded() {
+    decodedId = "";
+    decoded = ProducerState.NEW;
   }
 
   /** Number of lasting producers. */
@@ -120,22 +172,22 @@ final class ProducerTable {
 
   /** The next producer ids after this one, in lexicographic order, without Kafka's. */
   List<String> idsAfter(String producerId, int limit) {
-    Stream<String> behind = lasting.tailMap(producerId, false).keySet().stream().limit(limit);
+    Stream<String> behind = lasting.namesAfter(producerId, limit).stream();
     Stream<String> others = transients.keySet().stream().filter(id -> id.compareTo(producerId) > 0);
     return Stream.concat(behind, others).sorted().limit(limit).toList();
   }
 
-  /** An entry with records of a producer is committed. */
+  /** An entry with records of a producer is committed. Without records, its time is 0. */
   void append(ProducerStamp stamp, long firstOffset, long appendMs) {
     String id = stamp.producerId();
-    put(id, state(id).appended(stamp, firstOffset, appendMs));
+    put(id, state(id).appended(stamp, firstOffset, appendMs), appendMs);
   }
 
   /** An opening is committed. One that came too late changes nothing. */
   void open(String producerId, long epoch, long session) {
     ProducerState state = state(producerId);
     if (epoch > state.epoch()) {
-      put(producerId, state.opened(epoch, session));
+      put(producerId, state.opened(epoch, session), 0);
     }
   }
 
@@ -145,32 +197,55 @@ final class ProducerTable {
       put(
           producerId,
           new ProducerState(
-              epoch, 0, ProducerState.Numbering.NONE, 0, -1, appendMs, List.of(), List.of()));
+              epoch, 0, ProducerState.Numbering.NONE, 0, -1, appendMs, List.of(), List.of()),
+          appendMs);
     }
   }
 
   /** Kafka's producers, by name. */
   Map<String, ProducerState> kafka() {
-    return Collections.unmodifiableMap(kafka);
+    Map<String, ProducerState> states = new LinkedHashMap<>();
+    kafka.forEach((id, one) -> states.put(id, ProducerTableCodec.stateOf(one.state())));
+    return states;
   }
 
-  private void put(String producerId, ProducerState state) {
+  private void put(String producerId, ProducerState state, long entryMs) {
+    byte[] encoded = ProducerTableCodec.bytesOf(state);
     if (isLasting(producerId)) {
-      heapBytes += bytesOf(producerId, state) - bytesOf(producerId, lasting.put(producerId, state));
-      return;
+      longStates += countOfLong(state) - countOfLong(state(producerId));
+      lasting.put(producerId, encoded);
+    } else {
+      Map<String, Evictable> kind = kindOf(producerId);
+      Evictable before = kind.remove(producerId);
+      if (before == null) {
+        makeRoom(kind);
+      }
+      Evictable after = new Evictable(encoded, dated(entryMs));
+      evictableBytes += bytesOf(producerId, after) - bytesOf(producerId, before);
+      kind.put(producerId, after);
     }
-    Map<String, ProducerState> kind = kindOf(producerId);
-    ProducerState before = kind.remove(producerId);
-    heapBytes += bytesOf(producerId, state) - bytesOf(producerId, before);
-    for (Iterator<String> oldest = kind.keySet().iterator();
-        before == null && kind.size() >= transientMax && oldest.hasNext(); ) {
-      String name = oldest.next();
-      if (mayEvict(name)) {
-        noteEviction(name);
+    decodedId = producerId;
+    decoded = state;
+  }
+
+  private long dated(long entryMs) {
+    return entryMs > 0 ? entryMs : wallMillis.getAsLong();
+  }
+
+  private static int countOfLong(ProducerState state) {
+    int longest = Math.max(state.runs().size(), state.complete().size());
+    return longest > PartitionProducers.RUNS_KEPT ? 1 : 0;
+  }
+
+  private void makeRoom(Map<String, Evictable> kind) {
+    Iterator<Map.Entry<String, Evictable>> oldest = kind.entrySet().iterator();
+    while (kind.size() >= transientMax && oldest.hasNext()) {
+      Map.Entry<String, Evictable> one = oldest.next();
+      if (mayEvict(one.getKey())) {
+        noteEviction(one.getKey(), one.getValue());
         oldest.remove();
       }
     }
-    kind.put(producerId, state);
   }
 
   private boolean mayEvict(String producerId) {
@@ -179,8 +254,8 @@ final class ProducerTable {
         : isTransient(producerId);
   }
 
-  private void noteEviction(String producerId) {
-    heapBytes -= bytesOf(producerId, state(producerId));
+  private void noteEviction(String producerId, @Nullable Evictable evicted) {
+    evictableBytes -= bytesOf(producerId, evicted);
     if (KafkaProducers.isKafka(producerId)) {
       kafkaEvictedMax = Math.max(kafkaEvictedMax, KafkaProducers.numberOf(producerId));
     }
@@ -188,15 +263,13 @@ final class ProducerTable {
 
   void evict(StateEviction eviction) {
     for (String producerId : eviction.getProducerIdsList()) {
-      if (has(producerId) && mayEvict(producerId)) {
-        noteEviction(producerId);
-        kindOf(producerId).remove(producerId);
+      if (mayEvict(producerId) && kindOf(producerId).containsKey(producerId)) {
+        noteEviction(producerId, kindOf(producerId).remove(producerId));
         evictedTransients |= isTransient(producerId);
       }
     }
     if (eviction.getRunsKept() > 0) {
-      kinds()
-          .forEach(kind -> kind.replaceAll((id, state) -> state.shortened(eviction.getRunsKept())));
+      shorten(eviction.getRunsKept());
     }
     // A hash table never shrinks by itself.
     transients = new LinkedHashMap<>(transients);
@@ -204,76 +277,136 @@ final class ProducerTable {
     recount();
   }
 
-  /** See {@link PartitionProducers#idle}. */
-  Stream<String> idle(long untilMs, long recentOpenings) {
-    Predicate<String> isIdle = id -> state(id).lastAppendMs() <= untilMs && mayEvict(id);
-    List<String> silent = transients.keySet().stream().filter(isIdle).toList();
-    return Stream.concat(
-        silent.stream().limit(Math.max(0, silent.size() - recentOpenings)),
-        kafka.keySet().stream().filter(isIdle));
+  private void shorten(int kept) {
+    PackedProducers before = lasting;
+    lasting = new PackedProducers();
+    longStates = 0;
+    before.forEach((id, state) -> restoreLasting(id, shortened(state, kept)));
+    for (Map<String, Evictable> kind : List.of(transients, kafka)) {
+      kind.replaceAll((id, one) -> new Evictable(shortened(one.state(), kept), one.usedMs()));
+    }
   }
 
-  /** The least recently used comes first. */
-  Set<String> transientIds() {
-    return transients.keySet();
+  private static byte[] shortened(byte[] state, int kept) {
+    return ProducerTableCodec.bytesOf(ProducerTableCodec.stateOf(state).shortened(kept));
   }
 
-  boolean hasSpareRuns() {
-    return kinds().stream()
-        .flatMap(kind -> kind.values().stream())
-        .anyMatch(
-            state ->
-                Math.max(state.runs().size(), state.complete().size())
-                    > PartitionProducers.RUNS_RESERVED);
+  /** Forgets lasting producers. */
+  void delete(List<String> producerIds) {
+    for (String producerId : producerIds) {
+      if (isLasting(producerId) && has(producerId)) {
+        deletedEpoch = Math.max(deletedEpoch, state(producerId).epoch());
+        longStates -= countOfLong(state(producerId));
+        lasting.remove(producerId);
+        forgetDecoded();
+      }
+    }
   }
 
-  boolean evictedTransients() {
-    return evictedTransients;
+  /** The highest epoch of a deleted producer. */
+  long deletedEpoch() {
+    return deletedEpoch;
   }
 
+  /** The producers that may be evicted, and have not been active after this time. */
+  Stream<String> idle(long untilMs) {
+    return Stream.concat(transients.entrySet().stream(), kafka.entrySet().stream())
+        .filter(one -> one.getValue().usedMs() <= untilMs && mayEvict(one.getKey()))
+        .map(Map.Entry::getKey);
+  }
+
+  /** When the longest idle transient or Kafka producer was active; the maximum without one. */
+  long oldestUseMs() {
+    return Math.min(oldestUseMs(transients), oldestUseMs(kafka));
+  }
+
+  private static long oldestUseMs(Map<String, Evictable> kind) {
+    return kind.isEmpty() ? Long.MAX_VALUE : kind.values().iterator().next().usedMs();
+  }
+
+  int longStates() {
+    return longStates;
+  }
+
+  /** What a checkpoint has of this table besides {@link #encode}. */
+  PartitionMemoryState.Builder memoryState() {
+    return PartitionMemoryState.newBuilder()
+        .setEvictedTransients(evictedTransients)
+        .setDeletedEpoch(deletedEpoch);
+  }
+
+  /** It is rounded up, so that few writes change it: a change takes a lock of the whole broker. */
   long heapBytes() {
-    return heapBytes;
+    return (lasting.heapBytes() + evictableBytes + STEP_BYTES - 1) / STEP_BYTES * STEP_BYTES;
+  }
+
+  /** The heap of the transient and Kafka producers. */
+  long evictableBytes() {
+    return evictableBytes;
   }
 
   /** The heap that a producer would add. In a full table it replaces another. */
   long growthBytes(String producerId) {
-    return has(producerId) || (!isLasting(producerId) && kindOf(producerId).size() >= transientMax)
-        ? 0
-        : bytesOf(producerId, ProducerState.NEW);
-  }
-
-  private static long bytesOf(String producerId, @Nullable ProducerState state) {
-    if (state == null) {
+    if (has(producerId)) {
       return 0;
     }
-    int reserved = PartitionProducers.RUNS_RESERVED;
-    boolean mayHaveSpans = state.numbering() != ProducerState.Numbering.NAMED;
-    return (long) PRODUCER_BYTES
-        + producerId.length()
-        + (long) RUN_BYTES * Math.max(reserved, state.runs().size())
-        + (mayHaveSpans ? (long) SPAN_BYTES * Math.max(reserved, state.complete().size()) : 0);
+    if (isLasting(producerId)) {
+      return (long) STATE_BYTES + producerId.length();
+    }
+    return kindOf(producerId).size() >= transientMax
+        ? 0
+        : (long) EVICTABLE_BYTES + STATE_BYTES + producerId.length();
+  }
+
+  private static long bytesOf(String producerId, @Nullable Evictable one) {
+    return one == null ? 0 : (long) EVICTABLE_BYTES + producerId.length() + one.state().length;
   }
 
   private void recount() {
-    heapBytes = 0;
-    kinds().forEach(kind -> kind.forEach((id, state) -> heapBytes += bytesOf(id, state)));
-  }
-
-  private List<Map<String, ProducerState>> kinds() {
-    return List.of(lasting, transients, kafka);
+    forgetDecoded();
+    evictableBytes = 0;
+    for (Map<String, Evictable> kind : List.of(transients, kafka)) {
+      kind.forEach((id, one) -> evictableBytes += bytesOf(id, one));
+    }
   }
 
   byte[] encode() {
-    return ProducerTableCodec.encode(new ProducerTableCodec.Table(kinds(), kafkaEvictedMax));
+    return ProducerTableCodec.encode(
+        List.of(
+            new ProducerTableCodec.Kind(lasting.size(), lasting::forEach),
+            encodable(transients),
+            encodable(kafka)),
+        kafkaEvictedMax);
+  }
+
+  private static ProducerTableCodec.Kind encodable(Map<String, Evictable> kind) {
+    return new ProducerTableCodec.Kind(
+        kind.size(), visitor -> kind.forEach((id, one) -> visitor.accept(id, one.state())));
   }
 
   /** Takes a table that was decoded; null for an empty one. */
-  void replace(ProducerTableCodec.@Nullable Table decoded, boolean hasEvictedTransients) {
-    lasting = decoded == null ? new TreeMap<>() : new TreeMap<>(decoded.kinds().get(0));
-    transients = decoded == null ? new LinkedHashMap<>() : decoded.kinds().get(1);
-    kafka = decoded == null ? new LinkedHashMap<>() : decoded.kinds().get(2);
-    kafkaEvictedMax = decoded == null ? -1 : decoded.kafkaEvictedMax();
-    evictedTransients = hasEvictedTransients;
+  void replace(ProducerTableCodec.@Nullable Table table, PartitionMemoryState memory) {
+    lasting = new PackedProducers();
+    transients = new LinkedHashMap<>();
+    kafka = new LinkedHashMap<>();
+    longStates = 0;
+    kafkaEvictedMax = table == null ? -1 : table.kafkaEvictedMax();
+    evictedTransients = memory.getEvictedTransients();
+    deletedEpoch = memory.getDeletedEpoch();
+    if (table != null) {
+      table.kinds().get(0).forEach(this::restoreLasting);
+      table.kinds().get(1).forEach((id, state) -> transients.put(id, restored(state)));
+      table.kinds().get(2).forEach((id, state) -> kafka.put(id, restored(state)));
+    }
     recount();
+  }
+
+  private void restoreLasting(String producerId, byte[] state) {
+    longStates += countOfLong(ProducerTableCodec.stateOf(state));
+    lasting.put(producerId, state);
+  }
+
+  private Evictable restored(byte[] state) {
+    return new Evictable(state, dated(ProducerTableCodec.stateOf(state).lastAppendMs()));
   }
 }

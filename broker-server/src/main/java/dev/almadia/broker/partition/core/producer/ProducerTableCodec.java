@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,31 +39,45 @@ final class ProducerTableCodec {
   private ProducerTableCodec() {}
 
   /**
-   * The lasting, transient and Kafka producers, and the highest id of an evicted Kafka producer.
+   * The encoded states of the lasting, transient and Kafka producers, and the highest id of an
+   * evicted Kafka producer.
    */
-  record Table(List<Map<String, ProducerState>> kinds, long kafkaEvictedMax) {}
+  record Table(List<Map<String, byte[]>> kinds, long kafkaEvictedMax) {}
 
-  static byte[] encode(Table table) {
-    boolean hasKafka = !table.kinds().get(2).isEmpty() || table.kafkaEvictedMax() >= 0;
-    if (!hasKafka && table.kinds().stream().allMatch(Map::isEmpty)) {
+  /** The producers of one kind. {@code states} shows each encoded state to a visitor, in order. */
+  record Kind(int size, Consumer<BiConsumer<String, byte[]>> states) {}
+
+  static byte[] encode(List<Kind> kinds, long kafkaEvictedMax) {
+    boolean hasKafka = kinds.get(2).size() > 0 || kafkaEvictedMax >= 0;
+    if (!hasKafka && kinds.stream().allMatch(kind -> kind.size() == 0)) {
       return new byte[0];
     }
     WireWriter out = new WireWriter(FIRST_BYTES);
     out.varint(hasKafka ? VERSION_WITH_KAFKA : VERSION);
-    for (Map<String, ProducerState> kind : table.kinds().subList(0, hasKafka ? 3 : 2)) {
+    for (Kind kind : kinds.subList(0, hasKafka ? 3 : 2)) {
       out.varint(kind.size());
-      kind.forEach((producerId, state) -> put(out, producerId, state));
+      kind.states().accept((producerId, state) -> put(out, producerId, state));
     }
     if (hasKafka) {
-      out.varint(table.kafkaEvictedMax());
+      out.varint(kafkaEvictedMax);
     }
     return out.toByteArray();
   }
 
-  private static void put(WireWriter out, String producerId, ProducerState state) {
+  private static void put(WireWriter out, String producerId, byte[] state) {
     byte[] id = producerId.getBytes(StandardCharsets.UTF_8);
     out.varint(id.length);
     out.raw(id, 0, id.length);
+    out.raw(state, 0, state.length);
+  }
+
+  /** Decodes the result of {@link #bytesOf}. */
+  static ProducerState stateOf(byte[] bytes) {
+    return state(WireReader.ofChecked(bytes, 0), bytes.length);
+  }
+
+  static byte[] bytesOf(ProducerState state) {
+    WireWriter out = new WireWriter(FIRST_BYTES);
     out.varint(state.epoch());
     out.varint(state.session());
     out.varint(numberOf(state.numbering()));
@@ -87,6 +103,7 @@ final class ProducerTableCodec {
       out.varint(span.last() - span.first());
       sequence = span.last();
     }
+    return out.toByteArray();
   }
 
   /**
@@ -95,7 +112,7 @@ final class ProducerTableCodec {
    * @throws NewerVersionException if a newer version wrote them
    */
   static @Nullable Table decode(byte[] bytes) {
-    List<Map<String, ProducerState>> kinds =
+    List<Map<String, byte[]>> kinds =
         List.of(new LinkedHashMap<>(), new LinkedHashMap<>(), new LinkedHashMap<>());
     if (bytes.length == 0) {
       return new Table(kinds, -1);
@@ -111,12 +128,12 @@ final class ProducerTableCodec {
         return null;
       }
       boolean hasKafka = version == VERSION_WITH_KAFKA;
-      for (Map<String, ProducerState> kind : kinds.subList(0, hasKafka ? 3 : 2)) {
+      for (Map<String, byte[]> kind : kinds.subList(0, hasKafka ? 3 : 2)) {
         for (long left = in.number(end); left > 0; left--) {
           int length = in.count(end, Math.min(ID_BYTES_MAX, end));
           String id = new String(bytes, in.at(), length, StandardCharsets.UTF_8);
           in.moveTo(in.at() + length);
-          kind.put(id, state(in, end));
+          kind.put(id, bytesOf(state(in, end)));
         }
       }
       long kafkaEvictedMax = hasKafka ? in.number(end) : -1;

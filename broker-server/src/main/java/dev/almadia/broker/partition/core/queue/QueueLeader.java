@@ -196,7 +196,7 @@ public final class QueueLeader {
         + openMax
         + " open records, so later ones wait. "
         + (openMax < facts.config().getMaxOpen()
-            ? "The queues of this group's creator have used their share of a broker's memory. Finish jobs, delete unused queues, or raise job-memory-bytes"
+            ? "The queues of this group's creator have used their share of a broker's memory. Finish jobs, delete unused queues, or raise state-memory-bytes (and job-memory-bytes, if it is set)"
             : rows.advice());
   }
 }

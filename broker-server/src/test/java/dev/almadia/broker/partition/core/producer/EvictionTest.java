@@ -2,11 +2,13 @@
 package dev.almadia.broker.partition.core.producer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.internal.v1.KafkaTransactionSender;
 import dev.almadia.internal.v1.OpenKafkaTransaction;
 import dev.almadia.internal.v1.PartitionControl;
+import dev.almadia.internal.v1.ProducerDeletion;
 import dev.almadia.internal.v1.StateEviction;
 import dev.almadia.internal.v1.StateOwners;
 import dev.almadia.raft.core.Entry;
@@ -24,24 +26,69 @@ class EvictionTest {
 
   @Test
   void namedRecentPendingAndJustOpenedProducersAreNotIdle() {
+    producers.dateOpeningsBy(() -> 9);
     producers.applyOpening(1, "~unused", 1, 1);
-    long oldOpenings = producers.openings();
     List.of("named", "~old", "kafka:1", "kafka:2").forEach(id -> write(id, 10));
     List.of("~recent", "kafka:3").forEach(id -> write(id, 11));
+    producers.dateOpeningsBy(() -> 12);
     producers.applyOpening(1, "~opened", 1, 1);
     producers.appended(stamp("kafka:2"), 99, 12);
 
-    assertThat(producers.idle(10, oldOpenings)).containsExactly("~unused", "~old", "kafka:1");
+    assertThat(producers.idle(10)).containsExactly("~unused", "~old", "kafka:1");
+    assertThat(producers.oldestUseMs()).isEqualTo(9);
   }
 
   @Test
-  void onlyOldSilentTransientProducersAreDisplaced() {
-    List.of("named", "kafka:1", "~old", "~pending").forEach(id -> write(id, 10));
-    write("~recent", 11);
-    List.of("~unused", "~newest").forEach(id -> producers.applyOpening(1, id, 1, 1));
-    producers.appended(stamp("~pending"), 99, 12);
+  void aDeletionForgetsOnlyNamedProducersAndRemembersTheirHighestEpoch() {
+    producers.applyOpening(1, "gone", 7, 1);
+    List.of("kept", "~a", "kafka:1").forEach(id -> write(id, 1));
 
-    assertThat(producers.displaced(1, 10)).containsExactly("~old", "~unused");
+    delete("gone", "~a", "kafka:1", "unknown");
+
+    PartitionProducers copy = restored().producers();
+    assertThat(List.of("gone", "kept", "~a", "kafka:1"))
+        .filteredOn(copy::has)
+        .containsExactly("kept", "~a", "kafka:1");
+    assertThat(copy.deletedEpoch("gone")).isEqualTo(7);
+    assertThat(copy.deletedEpoch("kept")).isZero();
+    assertThat(copy.deletedEpoch("~new")).isZero();
+  }
+
+  @Test
+  void aDeletedNameLeavesTheSealsOfAGrownTopic() {
+    for (String id : List.of("gone", "kept")) {
+      var routed = new ProducerStamp(id, 1, true, 1, List.of(new SequenceRange(1, 5, 5)));
+      producers.apply(1, routed, 0, 1);
+    }
+    apply(PartitionControl.newBuilder().setSeal(1));
+
+    delete("gone");
+
+    assertThat(machine.seals().of(1).getLastSequencesMap()).containsOnlyKeys("kept");
+  }
+
+  @Test
+  void aWriteThatIsAppliedAfterItsProducersDeletionDoesNotRaiseTheLimit() {
+    write("a", 1);
+    ProducerStamp late = stamp("a");
+    assertThat(producers.validateOpening(1, "b", 1, 1, 1)).isInstanceOf(Verdict.Refused.class);
+    producers.appended(late, 9, 2);
+
+    delete("a");
+    producers.apply(1, late, 9, 2);
+
+    assertThat(producers.validateOpening(1, "b", 1, 1, 1)).isInstanceOf(Verdict.Refused.class);
+  }
+
+  @Test
+  void anIdleNameTakesFewerThanAHundredBytes() {
+    for (int file = 0; file < 10_000; file++) {
+      String name = "import-sales-%06d.csv".formatted(file);
+      producers.applyOpening(1, name, 1, 1L << 59);
+      write(name, 1_800_000_000_000L);
+    }
+
+    assertThat(machine.producerBytes()).isBetween(400_000L, 700_000L);
   }
 
   @Test
@@ -61,17 +108,19 @@ class EvictionTest {
   }
 
   @Test
-  void anEvictionBringsAProducerBackToWhatWasAdmitted() {
-    long admitted = producers.growthBytes("a");
-    for (int i = 0; i < 20; i++) {
-      write("a", 1);
+  void spareRunsGoAndTheNewestStay() {
+    for (int i = 0; i < 20 * 16; i++) {
+      write("name-" + i % 16, 1);
     }
-    assertThat(machine.producerBytes()).isGreaterThan(admitted);
+    long before = machine.producerBytes();
+    assertThat(restored().producers().hasSpareRuns()).isTrue();
 
-    evict(StateEviction.newBuilder().setRunsKept(PartitionProducers.RUNS_RESERVED));
+    evict(StateEviction.newBuilder().setRunsKept(PartitionProducers.RUNS_KEPT));
 
-    assertThat(machine.producerBytes()).isLessThanOrEqualTo(admitted);
-    assertThat(producers.applied("a").offsetOf(new SequenceRange(16, 16, 1))).isPositive();
+    assertThat(machine.producerBytes()).isLessThan(before);
+    assertThat(producers.hasSpareRuns()).isFalse();
+    assertThat(producers.applied("name-0").offsetOf(new SequenceRange(16, 16, 1))).isPositive();
+    assertThat(producers.applied("name-0").offsetOf(new SequenceRange(15, 15, 1))).isEqualTo(-1);
   }
 
   @Test
@@ -83,8 +132,11 @@ class EvictionTest {
               + random.nextInt(random.nextBoolean() ? 20 : 3000);
       write(id, step);
       if (step % 10_000 == 0) {
-        assertThat(machine.producerBytes()).isEqualTo(restored().producerBytes());
-        evict(StateEviction.newBuilder().addAllProducerIds(producers.idle(step - 500, 0)));
+        PartitionMachine copy = restored();
+        assertThat(producers.evictableBytes()).isEqualTo(copy.producers().evictableBytes());
+        // The blocks of names may be cut elsewhere.
+        assertThat(machine.producerBytes()).isCloseTo(copy.producerBytes(), withinPercentage(1));
+        evict(StateEviction.newBuilder().addAllProducerIds(producers.idle(step - 500)));
       }
     }
   }
@@ -122,6 +174,11 @@ class EvictionTest {
 
   private void write(String id, long timeMs) {
     producers.apply(1, stamp(id), 2 * ++index, timeMs);
+  }
+
+  private void delete(String... ids) {
+    var deletion = ProducerDeletion.newBuilder().addAllProducerIds(List.of(ids));
+    apply(PartitionControl.newBuilder().setDeletion(deletion));
   }
 
   private void evict(StateEviction.Builder eviction) {
