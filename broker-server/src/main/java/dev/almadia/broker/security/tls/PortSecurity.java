@@ -35,6 +35,7 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
   private final BrokerTls tls;
   private final ConnectionLimits limits;
   private final ConnectionLog log;
+  private final HeaderBlocks headerBlocks;
   private final BooleanSupplier needsCredentials;
   private final WrongClients wrongClients = new WrongClients(WrongClients.Protocol.GRPC);
 
@@ -51,6 +52,7 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
     this.tls = tls;
     this.limits = limits;
     this.log = log;
+    this.headerBlocks = new HeaderBlocks(log::close);
     this.peers = peers;
   }
 
@@ -65,6 +67,7 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
             BulkTransfer.allowLargeFrames(context.channel(), grpc);
           } else {
             CallStream.track(grpc, limits);
+            grpc.setCumulator(headerBlocks.watch(context.channel()));
           }
           accept(context, grpc);
           context.pipeline().remove(this);
