@@ -6,6 +6,24 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class DeleteProducersRequest(_message.Message):
+    __slots__ = ["producers", "topic"]
+    PRODUCERS_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    producers: _containers.RepeatedCompositeFieldContainer[ProducerToDelete]
+    topic: str
+    def __init__(self, topic: _Optional[str] = ..., producers: _Optional[_Iterable[_Union[ProducerToDelete, _Mapping]]] = ...) -> None: ...
+
+class DeleteProducersResponse(_message.Message):
+    __slots__ = ["deleted_ids", "kept_ids", "partly_deleted_ids"]
+    DELETED_IDS_FIELD_NUMBER: _ClassVar[int]
+    KEPT_IDS_FIELD_NUMBER: _ClassVar[int]
+    PARTLY_DELETED_IDS_FIELD_NUMBER: _ClassVar[int]
+    deleted_ids: _containers.RepeatedScalarFieldContainer[str]
+    kept_ids: _containers.RepeatedScalarFieldContainer[str]
+    partly_deleted_ids: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, deleted_ids: _Optional[_Iterable[str]] = ..., kept_ids: _Optional[_Iterable[str]] = ..., partly_deleted_ids: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class FenceProducerRequest(_message.Message):
     __slots__ = ["producer_id", "topic"]
     PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -289,3 +307,13 @@ class ProducerPosition(_message.Message):
     producer_epoch: int
     skipped: bool
     def __init__(self, partition: _Optional[int] = ..., last_sequence: _Optional[int] = ..., last_offset: _Optional[int] = ..., producer_epoch: _Optional[int] = ..., last_append_time_ms: _Optional[int] = ..., added_later: bool = ..., skipped: bool = ...) -> None: ...
+
+class ProducerToDelete(_message.Message):
+    __slots__ = ["max_epoch", "max_time_ms", "producer_id"]
+    MAX_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    MAX_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
+    max_epoch: int
+    max_time_ms: int
+    producer_id: str
+    def __init__(self, producer_id: _Optional[str] = ..., max_epoch: _Optional[int] = ..., max_time_ms: _Optional[int] = ...) -> None: ...

@@ -45,6 +45,11 @@ class ProducerServiceStub(object):
                 request_serializer=almadia_dot_v1_dot_producer__service__pb2.FenceProducerRequest.SerializeToString,
                 response_deserializer=almadia_dot_v1_dot_producer__service__pb2.FenceProducerResponse.FromString,
                 )
+        self.DeleteProducers = channel.unary_unary(
+                '/almadia.v1.ProducerService/DeleteProducers',
+                request_serializer=almadia_dot_v1_dot_producer__service__pb2.DeleteProducersRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_producer__service__pb2.DeleteProducersResponse.FromString,
+                )
         self.GetRecordRules = channel.unary_unary(
                 '/almadia.v1.ProducerService/GetRecordRules',
                 request_serializer=almadia_dot_v1_dot_producer__service__pb2.GetRecordRulesRequest.SerializeToString,
@@ -131,6 +136,19 @@ class ProducerServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def DeleteProducers(self, request, context):
+        """Makes a topic's partitions forget named producers. Their records stay. A deleted name is new
+        afterwards, so its next opening finds no sequences. An instance that was opened before gets
+        UNKNOWN_PRODUCER_EPOCH. A producer with a write or an opening in flight is kept. A failed call
+        may have reached some partitions, so repeat it. Needs the feature "producer-deletion".
+
+        Access: TOPIC_MANAGE on topic
+        Access: PRODUCER_USE on producers.producer_id
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def GetRecordRules(self, request, context):
         """Tells what a topic does with record ids and with the header almadia-deliver-at, so that a producer
         can warn of those that have no effect. It sees all earlier changes, through any broker.
@@ -174,6 +192,11 @@ def add_ProducerServiceServicer_to_server(servicer, server):
                     servicer.FenceProducer,
                     request_deserializer=almadia_dot_v1_dot_producer__service__pb2.FenceProducerRequest.FromString,
                     response_serializer=almadia_dot_v1_dot_producer__service__pb2.FenceProducerResponse.SerializeToString,
+            ),
+            'DeleteProducers': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeleteProducers,
+                    request_deserializer=almadia_dot_v1_dot_producer__service__pb2.DeleteProducersRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_producer__service__pb2.DeleteProducersResponse.SerializeToString,
             ),
             'GetRecordRules': grpc.unary_unary_rpc_method_handler(
                     servicer.GetRecordRules,
@@ -290,6 +313,23 @@ class ProducerService(object):
         return grpc.experimental.unary_unary(request, target, '/almadia.v1.ProducerService/FenceProducer',
             almadia_dot_v1_dot_producer__service__pb2.FenceProducerRequest.SerializeToString,
             almadia_dot_v1_dot_producer__service__pb2.FenceProducerResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DeleteProducers(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.ProducerService/DeleteProducers',
+            almadia_dot_v1_dot_producer__service__pb2.DeleteProducersRequest.SerializeToString,
+            almadia_dot_v1_dot_producer__service__pb2.DeleteProducersResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -11,10 +11,11 @@ from google.protobuf import symbol_database as _symbol_database
 _sym_db = _symbol_database.Default()
 
 
+from almadia.v1 import producer_service_pb2 as almadia_dot_v1_dot_producer__service__pb2
 from almadia.v1 import record_pb2 as almadia_dot_v1_dot_record__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n$almadia/v1/transaction_service.proto\x12\nalmadia.v1\x1a\x17\x61lmadia/v1/record.proto\"\xa1\x01\n\x17\x42\x65ginTransactionRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\x12(\n\x04only\x18\x03 \x01(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x16\n\x0eproducer_epoch\x18\x04 \x01(\x03\x12\x12\n\ntimeout_ms\x18\x05 \x01(\x05\x12\x0c\n\x04like\x18\x06 \x01(\x0c\"\x81\x01\n\x18\x42\x65ginTransactionResponse\x12\x13\n\x0btransaction\x18\x01 \x01(\x0c\x12\x16\n\x0eproducer_epoch\x18\x02 \x01(\x03\x12\x0c\n\x04note\x18\x03 \x01(\t\x12\x16\n\x0etransaction_id\x18\x04 \x01(\t\x12\x12\n\ntimeout_ms\x18\x05 \x01(\x05\"o\n\x0e\x43omparedOffset\x12*\n\x06source\x18\x01 \x01(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x0e\n\x06offset\x18\x02 \x01(\x03\x12\x0c\n\x04note\x18\x03 \x01(\t\x12\x13\n\x0b\x66rom_offset\x18\x04 \x01(\x03\"\xf5\x01\n\x18\x43ommitTransactionRequest\x12\x13\n\x0btransaction\x18\x01 \x01(\x0c\x12\x10\n\x08receipts\x18\x02 \x03(\x0c\x12\x14\n\x0crecord_count\x18\x03 \x01(\x03\x12+\n\x07offsets\x18\x04 \x03(\x0b\x32\x1a.almadia.v1.ComparedOffset\x12\x0c\n\x04note\x18\x05 \x01(\t\x12!\n\x14\x65xpected_next_offset\x18\x06 \x01(\x03H\x00\x88\x01\x01\x12\r\n\x05\x61\x66ter\x18\x07 \x01(\x0c\x12\x16\n\x0equeue_receipts\x18\x08 \x03(\x0c\x42\x17\n\x15_expected_next_offset\"\x90\x01\n\x19\x43ommitTransactionResponse\x12,\n\x07records\x18\x01 \x03(\x0b\x32\x1b.almadia.v1.ReleasedRecords\x12+\n\x07pending\x18\x02 \x03(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x18\n\x10next_transaction\x18\x03 \x01(\x0c\"u\n\x0fReleasedRecords\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x14\n\x0c\x66irst_offset\x18\x03 \x01(\x03\x12\x14\n\x0crecord_count\x18\x04 \x01(\x05\x12\x14\n\x0clost_records\x18\x05 \x01(\x05\"U\n\x17\x41\x62ortTransactionRequest\x12\x13\n\x0btransaction\x18\x01 \x01(\x0c\x12\x16\n\x0etransaction_id\x18\x02 \x01(\t\x12\r\n\x05\x66orce\x18\x03 \x01(\x08\"\x1a\n\x18\x41\x62ortTransactionResponse\"i\n\nAtomicPart\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12&\n\x05\x62\x61tch\x18\x03 \x01(\x0b\x32\x17.almadia.v1.RecordBatchB\x0c\n\n_partition\"\xb4\x01\n\x14ProduceAtomicRequest\x12%\n\x05parts\x18\x01 \x03(\x0b\x32\x16.almadia.v1.AtomicPart\x12+\n\x07offsets\x18\x02 \x03(\x0b\x32\x1a.almadia.v1.ComparedOffset\x12\x13\n\x0btransaction\x18\x03 \x01(\x0c\x12\r\n\x05group\x18\x04 \x01(\t\x12\x0c\n\x04note\x18\x05 \x01(\t\x12\x16\n\x0equeue_receipts\x18\x06 \x03(\x0c\"\x8c\x01\n\x15ProduceAtomicResponse\x12,\n\x07records\x18\x01 \x03(\x0b\x32\x1b.almadia.v1.ReleasedRecords\x12+\n\x07pending\x18\x02 \x03(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x18\n\x10next_transaction\x18\x03 \x01(\x0c\"\xa5\x02\n\x0fTransactionInfo\x12\x16\n\x0etransaction_id\x18\x01 \x01(\t\x12+\n\x05state\x18\x02 \x01(\x0e\x32\x1c.almadia.v1.TransactionState\x12\x13\n\x0b\x64\x65\x61\x64line_ms\x18\x03 \x01(\x03\x12\x15\n\rbegin_time_ms\x18\x04 \x01(\x03\x12\r\n\x05group\x18\x05 \x01(\t\x12\x13\n\x0bproducer_id\x18\x06 \x01(\t\x12\x16\n\x0eproducer_epoch\x18\x07 \x01(\x03\x12)\n\x06staged\x18\x08 \x03(\x0b\x32\x19.almadia.v1.StagedRecords\x12+\n\x07pending\x18\t \x03(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\r\n\x05kafka\x18\n \x01(\x08\"q\n\rStagedRecords\x12*\n\x06source\x18\x01 \x01(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x0f\n\x07records\x18\x02 \x01(\x03\x12\r\n\x05\x62ytes\x18\x03 \x01(\x03\x12\x14\n\x0c\x66irst_offset\x18\x04 \x01(\x03\"D\n\x15GetTransactionRequest\x12\x13\n\x0btransaction\x18\x01 \x01(\x0c\x12\x16\n\x0etransaction_id\x18\x02 \x01(\t\"j\n\x16GetTransactionResponse\x12\x30\n\x0btransaction\x18\x01 \x01(\x0b\x32\x1b.almadia.v1.TransactionInfo\x12\x1e\n\x16unreachable_broker_ids\x18\x02 \x03(\x05\"O\n\x17ListTransactionsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\r\n\x05topic\x18\x03 \x01(\t\"\x86\x01\n\x18ListTransactionsResponse\x12\x31\n\x0ctransactions\x18\x01 \x03(\x0b\x32\x1b.almadia.v1.TransactionInfo\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12\x1e\n\x16unreachable_broker_ids\x18\x03 \x03(\x05\".\n\x18ListProducerNotesRequest\x12\x12\n\npage_token\x18\x01 \x01(\t\"q\n\x19ListProducerNotesResponse\x12\'\n\x05notes\x18\x01 \x03(\x0b\x32\x18.almadia.v1.ProducerNote\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12\x12\n\nrestricted\x18\x03 \x01(\x08\"B\n\x0cProducerNote\x12\x13\n\x0bproducer_id\x18\x01 \x01(\t\x12\x0c\n\x04note\x18\x02 \x01(\t\x12\x0f\n\x07used_ms\x18\x03 \x01(\x03*\xf1\x01\n\x10TransactionState\x12!\n\x1dTRANSACTION_STATE_UNSPECIFIED\x10\x00\x12\x1a\n\x16TRANSACTION_STATE_OPEN\x10\x01\x12\x1f\n\x1bTRANSACTION_STATE_COMMITTED\x10\x02\x12\x1e\n\x1aTRANSACTION_STATE_RELEASED\x10\x03\x12\x1d\n\x19TRANSACTION_STATE_ABORTED\x10\x04\x12\x1d\n\x19TRANSACTION_STATE_EXPIRED\x10\x05\x12\x1f\n\x1bTRANSACTION_STATE_FORGOTTEN\x10\x06\x32\xbd\x05\n\x12TransactionService\x12]\n\x10\x42\x65ginTransaction\x12#.almadia.v1.BeginTransactionRequest\x1a$.almadia.v1.BeginTransactionResponse\x12\x65\n\x11\x43ommitTransaction\x12$.almadia.v1.CommitTransactionRequest\x1a%.almadia.v1.CommitTransactionResponse\"\x03\x90\x02\x02\x12\x62\n\x10\x41\x62ortTransaction\x12#.almadia.v1.AbortTransactionRequest\x1a$.almadia.v1.AbortTransactionResponse\"\x03\x90\x02\x02\x12T\n\rProduceAtomic\x12 .almadia.v1.ProduceAtomicRequest\x1a!.almadia.v1.ProduceAtomicResponse\x12\\\n\x0eGetTransaction\x12!.almadia.v1.GetTransactionRequest\x1a\".almadia.v1.GetTransactionResponse\"\x03\x90\x02\x01\x12\x62\n\x10ListTransactions\x12#.almadia.v1.ListTransactionsRequest\x1a$.almadia.v1.ListTransactionsResponse\"\x03\x90\x02\x01\x12\x65\n\x11ListProducerNotes\x12$.almadia.v1.ListProducerNotesRequest\x1a%.almadia.v1.ListProducerNotesResponse\"\x03\x90\x02\x01\x42M\n\x0e\x64\x65v.almadia.v1B\x17TransactionServiceProtoP\x01Z almadia.dev/almadia/v1;almadiav1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n$almadia/v1/transaction_service.proto\x12\nalmadia.v1\x1a!almadia/v1/producer_service.proto\x1a\x17\x61lmadia/v1/record.proto\"\xa1\x01\n\x17\x42\x65ginTransactionRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x13\n\x0bproducer_id\x18\x02 \x01(\t\x12(\n\x04only\x18\x03 \x01(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x16\n\x0eproducer_epoch\x18\x04 \x01(\x03\x12\x12\n\ntimeout_ms\x18\x05 \x01(\x05\x12\x0c\n\x04like\x18\x06 \x01(\x0c\"\x81\x01\n\x18\x42\x65ginTransactionResponse\x12\x13\n\x0btransaction\x18\x01 \x01(\x0c\x12\x16\n\x0eproducer_epoch\x18\x02 \x01(\x03\x12\x0c\n\x04note\x18\x03 \x01(\t\x12\x16\n\x0etransaction_id\x18\x04 \x01(\t\x12\x12\n\ntimeout_ms\x18\x05 \x01(\x05\"o\n\x0e\x43omparedOffset\x12*\n\x06source\x18\x01 \x01(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x0e\n\x06offset\x18\x02 \x01(\x03\x12\x0c\n\x04note\x18\x03 \x01(\t\x12\x13\n\x0b\x66rom_offset\x18\x04 \x01(\x03\"\xf5\x01\n\x18\x43ommitTransactionRequest\x12\x13\n\x0btransaction\x18\x01 \x01(\x0c\x12\x10\n\x08receipts\x18\x02 \x03(\x0c\x12\x14\n\x0crecord_count\x18\x03 \x01(\x03\x12+\n\x07offsets\x18\x04 \x03(\x0b\x32\x1a.almadia.v1.ComparedOffset\x12\x0c\n\x04note\x18\x05 \x01(\t\x12!\n\x14\x65xpected_next_offset\x18\x06 \x01(\x03H\x00\x88\x01\x01\x12\r\n\x05\x61\x66ter\x18\x07 \x01(\x0c\x12\x16\n\x0equeue_receipts\x18\x08 \x03(\x0c\x42\x17\n\x15_expected_next_offset\"\x90\x01\n\x19\x43ommitTransactionResponse\x12,\n\x07records\x18\x01 \x03(\x0b\x32\x1b.almadia.v1.ReleasedRecords\x12+\n\x07pending\x18\x02 \x03(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x18\n\x10next_transaction\x18\x03 \x01(\x0c\"u\n\x0fReleasedRecords\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x14\n\x0c\x66irst_offset\x18\x03 \x01(\x03\x12\x14\n\x0crecord_count\x18\x04 \x01(\x05\x12\x14\n\x0clost_records\x18\x05 \x01(\x05\"U\n\x17\x41\x62ortTransactionRequest\x12\x13\n\x0btransaction\x18\x01 \x01(\x0c\x12\x16\n\x0etransaction_id\x18\x02 \x01(\t\x12\r\n\x05\x66orce\x18\x03 \x01(\x08\"\x1a\n\x18\x41\x62ortTransactionResponse\"i\n\nAtomicPart\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12&\n\x05\x62\x61tch\x18\x03 \x01(\x0b\x32\x17.almadia.v1.RecordBatchB\x0c\n\n_partition\"\xb4\x01\n\x14ProduceAtomicRequest\x12%\n\x05parts\x18\x01 \x03(\x0b\x32\x16.almadia.v1.AtomicPart\x12+\n\x07offsets\x18\x02 \x03(\x0b\x32\x1a.almadia.v1.ComparedOffset\x12\x13\n\x0btransaction\x18\x03 \x01(\x0c\x12\r\n\x05group\x18\x04 \x01(\t\x12\x0c\n\x04note\x18\x05 \x01(\t\x12\x16\n\x0equeue_receipts\x18\x06 \x03(\x0c\"\x8c\x01\n\x15ProduceAtomicResponse\x12,\n\x07records\x18\x01 \x03(\x0b\x32\x1b.almadia.v1.ReleasedRecords\x12+\n\x07pending\x18\x02 \x03(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x18\n\x10next_transaction\x18\x03 \x01(\x0c\"\xa5\x02\n\x0fTransactionInfo\x12\x16\n\x0etransaction_id\x18\x01 \x01(\t\x12+\n\x05state\x18\x02 \x01(\x0e\x32\x1c.almadia.v1.TransactionState\x12\x13\n\x0b\x64\x65\x61\x64line_ms\x18\x03 \x01(\x03\x12\x15\n\rbegin_time_ms\x18\x04 \x01(\x03\x12\r\n\x05group\x18\x05 \x01(\t\x12\x13\n\x0bproducer_id\x18\x06 \x01(\t\x12\x16\n\x0eproducer_epoch\x18\x07 \x01(\x03\x12)\n\x06staged\x18\x08 \x03(\x0b\x32\x19.almadia.v1.StagedRecords\x12+\n\x07pending\x18\t \x03(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\r\n\x05kafka\x18\n \x01(\x08\"q\n\rStagedRecords\x12*\n\x06source\x18\x01 \x01(\x0b\x32\x1a.almadia.v1.TopicPartition\x12\x0f\n\x07records\x18\x02 \x01(\x03\x12\r\n\x05\x62ytes\x18\x03 \x01(\x03\x12\x14\n\x0c\x66irst_offset\x18\x04 \x01(\x03\"D\n\x15GetTransactionRequest\x12\x13\n\x0btransaction\x18\x01 \x01(\x0c\x12\x16\n\x0etransaction_id\x18\x02 \x01(\t\"j\n\x16GetTransactionResponse\x12\x30\n\x0btransaction\x18\x01 \x01(\x0b\x32\x1b.almadia.v1.TransactionInfo\x12\x1e\n\x16unreachable_broker_ids\x18\x02 \x03(\x05\"O\n\x17ListTransactionsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\r\n\x05topic\x18\x03 \x01(\t\"\x86\x01\n\x18ListTransactionsResponse\x12\x31\n\x0ctransactions\x18\x01 \x03(\x0b\x32\x1b.almadia.v1.TransactionInfo\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12\x1e\n\x16unreachable_broker_ids\x18\x03 \x03(\x05\".\n\x18ListProducerNotesRequest\x12\x12\n\npage_token\x18\x01 \x01(\t\"q\n\x19ListProducerNotesResponse\x12\'\n\x05notes\x18\x01 \x03(\x0b\x32\x18.almadia.v1.ProducerNote\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12\x12\n\nrestricted\x18\x03 \x01(\x08\"B\n\x0cProducerNote\x12\x13\n\x0bproducer_id\x18\x01 \x01(\t\x12\x0c\n\x04note\x18\x02 \x01(\t\x12\x0f\n\x07used_ms\x18\x03 \x01(\x03\"7\n!ListTransactionalProducersRequest\x12\x12\n\npage_token\x18\x01 \x01(\t\"w\n\"ListTransactionalProducersResponse\x12\x38\n\tproducers\x18\x01 \x03(\x0b\x32%.almadia.v1.TransactionalProducerInfo\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"k\n\x19TransactionalProducerInfo\x12\x13\n\x0bproducer_id\x18\x01 \x01(\t\x12\x16\n\x0eproducer_epoch\x18\x02 \x01(\x03\x12\x0f\n\x07used_ms\x18\x03 \x01(\x03\x12\x10\n\x08has_note\x18\x04 \x01(\x08\"V\n#DeleteTransactionalProducersRequest\x12/\n\tproducers\x18\x01 \x03(\x0b\x32\x1c.almadia.v1.ProducerToDelete\"M\n$DeleteTransactionalProducersResponse\x12\x13\n\x0b\x64\x65leted_ids\x18\x01 \x03(\t\x12\x10\n\x08kept_ids\x18\x02 \x03(\t*\xf1\x01\n\x10TransactionState\x12!\n\x1dTRANSACTION_STATE_UNSPECIFIED\x10\x00\x12\x1a\n\x16TRANSACTION_STATE_OPEN\x10\x01\x12\x1f\n\x1bTRANSACTION_STATE_COMMITTED\x10\x02\x12\x1e\n\x1aTRANSACTION_STATE_RELEASED\x10\x03\x12\x1d\n\x19TRANSACTION_STATE_ABORTED\x10\x04\x12\x1d\n\x19TRANSACTION_STATE_EXPIRED\x10\x05\x12\x1f\n\x1bTRANSACTION_STATE_FORGOTTEN\x10\x06\x32\xc4\x07\n\x12TransactionService\x12]\n\x10\x42\x65ginTransaction\x12#.almadia.v1.BeginTransactionRequest\x1a$.almadia.v1.BeginTransactionResponse\x12\x65\n\x11\x43ommitTransaction\x12$.almadia.v1.CommitTransactionRequest\x1a%.almadia.v1.CommitTransactionResponse\"\x03\x90\x02\x02\x12\x62\n\x10\x41\x62ortTransaction\x12#.almadia.v1.AbortTransactionRequest\x1a$.almadia.v1.AbortTransactionResponse\"\x03\x90\x02\x02\x12T\n\rProduceAtomic\x12 .almadia.v1.ProduceAtomicRequest\x1a!.almadia.v1.ProduceAtomicResponse\x12\\\n\x0eGetTransaction\x12!.almadia.v1.GetTransactionRequest\x1a\".almadia.v1.GetTransactionResponse\"\x03\x90\x02\x01\x12\x62\n\x10ListTransactions\x12#.almadia.v1.ListTransactionsRequest\x1a$.almadia.v1.ListTransactionsResponse\"\x03\x90\x02\x01\x12\x65\n\x11ListProducerNotes\x12$.almadia.v1.ListProducerNotesRequest\x1a%.almadia.v1.ListProducerNotesResponse\"\x03\x90\x02\x01\x12\x80\x01\n\x1aListTransactionalProducers\x12-.almadia.v1.ListTransactionalProducersRequest\x1a..almadia.v1.ListTransactionalProducersResponse\"\x03\x90\x02\x01\x12\x81\x01\n\x1c\x44\x65leteTransactionalProducers\x12/.almadia.v1.DeleteTransactionalProducersRequest\x1a\x30.almadia.v1.DeleteTransactionalProducersResponseBM\n\x0e\x64\x65v.almadia.v1B\x17TransactionServiceProtoP\x01Z almadia.dev/almadia/v1;almadiav1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'almadia.v1.transaction_service_pb2', globals())
@@ -32,48 +33,60 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _TRANSACTIONSERVICE.methods_by_name['ListTransactions']._serialized_options = b'\220\002\001'
   _TRANSACTIONSERVICE.methods_by_name['ListProducerNotes']._options = None
   _TRANSACTIONSERVICE.methods_by_name['ListProducerNotes']._serialized_options = b'\220\002\001'
-  _TRANSACTIONSTATE._serialized_start=2587
-  _TRANSACTIONSTATE._serialized_end=2828
-  _BEGINTRANSACTIONREQUEST._serialized_start=78
-  _BEGINTRANSACTIONREQUEST._serialized_end=239
-  _BEGINTRANSACTIONRESPONSE._serialized_start=242
-  _BEGINTRANSACTIONRESPONSE._serialized_end=371
-  _COMPAREDOFFSET._serialized_start=373
-  _COMPAREDOFFSET._serialized_end=484
-  _COMMITTRANSACTIONREQUEST._serialized_start=487
-  _COMMITTRANSACTIONREQUEST._serialized_end=732
-  _COMMITTRANSACTIONRESPONSE._serialized_start=735
-  _COMMITTRANSACTIONRESPONSE._serialized_end=879
-  _RELEASEDRECORDS._serialized_start=881
-  _RELEASEDRECORDS._serialized_end=998
-  _ABORTTRANSACTIONREQUEST._serialized_start=1000
-  _ABORTTRANSACTIONREQUEST._serialized_end=1085
-  _ABORTTRANSACTIONRESPONSE._serialized_start=1087
-  _ABORTTRANSACTIONRESPONSE._serialized_end=1113
-  _ATOMICPART._serialized_start=1115
-  _ATOMICPART._serialized_end=1220
-  _PRODUCEATOMICREQUEST._serialized_start=1223
-  _PRODUCEATOMICREQUEST._serialized_end=1403
-  _PRODUCEATOMICRESPONSE._serialized_start=1406
-  _PRODUCEATOMICRESPONSE._serialized_end=1546
-  _TRANSACTIONINFO._serialized_start=1549
-  _TRANSACTIONINFO._serialized_end=1842
-  _STAGEDRECORDS._serialized_start=1844
-  _STAGEDRECORDS._serialized_end=1957
-  _GETTRANSACTIONREQUEST._serialized_start=1959
-  _GETTRANSACTIONREQUEST._serialized_end=2027
-  _GETTRANSACTIONRESPONSE._serialized_start=2029
-  _GETTRANSACTIONRESPONSE._serialized_end=2135
-  _LISTTRANSACTIONSREQUEST._serialized_start=2137
-  _LISTTRANSACTIONSREQUEST._serialized_end=2216
-  _LISTTRANSACTIONSRESPONSE._serialized_start=2219
-  _LISTTRANSACTIONSRESPONSE._serialized_end=2353
-  _LISTPRODUCERNOTESREQUEST._serialized_start=2355
-  _LISTPRODUCERNOTESREQUEST._serialized_end=2401
-  _LISTPRODUCERNOTESRESPONSE._serialized_start=2403
-  _LISTPRODUCERNOTESRESPONSE._serialized_end=2516
-  _PRODUCERNOTE._serialized_start=2518
-  _PRODUCERNOTE._serialized_end=2584
-  _TRANSACTIONSERVICE._serialized_start=2831
-  _TRANSACTIONSERVICE._serialized_end=3532
+  _TRANSACTIONSERVICE.methods_by_name['ListTransactionalProducers']._options = None
+  _TRANSACTIONSERVICE.methods_by_name['ListTransactionalProducers']._serialized_options = b'\220\002\001'
+  _TRANSACTIONSTATE._serialized_start=3076
+  _TRANSACTIONSTATE._serialized_end=3317
+  _BEGINTRANSACTIONREQUEST._serialized_start=113
+  _BEGINTRANSACTIONREQUEST._serialized_end=274
+  _BEGINTRANSACTIONRESPONSE._serialized_start=277
+  _BEGINTRANSACTIONRESPONSE._serialized_end=406
+  _COMPAREDOFFSET._serialized_start=408
+  _COMPAREDOFFSET._serialized_end=519
+  _COMMITTRANSACTIONREQUEST._serialized_start=522
+  _COMMITTRANSACTIONREQUEST._serialized_end=767
+  _COMMITTRANSACTIONRESPONSE._serialized_start=770
+  _COMMITTRANSACTIONRESPONSE._serialized_end=914
+  _RELEASEDRECORDS._serialized_start=916
+  _RELEASEDRECORDS._serialized_end=1033
+  _ABORTTRANSACTIONREQUEST._serialized_start=1035
+  _ABORTTRANSACTIONREQUEST._serialized_end=1120
+  _ABORTTRANSACTIONRESPONSE._serialized_start=1122
+  _ABORTTRANSACTIONRESPONSE._serialized_end=1148
+  _ATOMICPART._serialized_start=1150
+  _ATOMICPART._serialized_end=1255
+  _PRODUCEATOMICREQUEST._serialized_start=1258
+  _PRODUCEATOMICREQUEST._serialized_end=1438
+  _PRODUCEATOMICRESPONSE._serialized_start=1441
+  _PRODUCEATOMICRESPONSE._serialized_end=1581
+  _TRANSACTIONINFO._serialized_start=1584
+  _TRANSACTIONINFO._serialized_end=1877
+  _STAGEDRECORDS._serialized_start=1879
+  _STAGEDRECORDS._serialized_end=1992
+  _GETTRANSACTIONREQUEST._serialized_start=1994
+  _GETTRANSACTIONREQUEST._serialized_end=2062
+  _GETTRANSACTIONRESPONSE._serialized_start=2064
+  _GETTRANSACTIONRESPONSE._serialized_end=2170
+  _LISTTRANSACTIONSREQUEST._serialized_start=2172
+  _LISTTRANSACTIONSREQUEST._serialized_end=2251
+  _LISTTRANSACTIONSRESPONSE._serialized_start=2254
+  _LISTTRANSACTIONSRESPONSE._serialized_end=2388
+  _LISTPRODUCERNOTESREQUEST._serialized_start=2390
+  _LISTPRODUCERNOTESREQUEST._serialized_end=2436
+  _LISTPRODUCERNOTESRESPONSE._serialized_start=2438
+  _LISTPRODUCERNOTESRESPONSE._serialized_end=2551
+  _PRODUCERNOTE._serialized_start=2553
+  _PRODUCERNOTE._serialized_end=2619
+  _LISTTRANSACTIONALPRODUCERSREQUEST._serialized_start=2621
+  _LISTTRANSACTIONALPRODUCERSREQUEST._serialized_end=2676
+  _LISTTRANSACTIONALPRODUCERSRESPONSE._serialized_start=2678
+  _LISTTRANSACTIONALPRODUCERSRESPONSE._serialized_end=2797
+  _TRANSACTIONALPRODUCERINFO._serialized_start=2799
+  _TRANSACTIONALPRODUCERINFO._serialized_end=2906
+  _DELETETRANSACTIONALPRODUCERSREQUEST._serialized_start=2908
+  _DELETETRANSACTIONALPRODUCERSREQUEST._serialized_end=2994
+  _DELETETRANSACTIONALPRODUCERSRESPONSE._serialized_start=2996
+  _DELETETRANSACTIONALPRODUCERSRESPONSE._serialized_end=3073
+  _TRANSACTIONSERVICE._serialized_start=3320
+  _TRANSACTIONSERVICE._serialized_end=4284
 # @@protoc_insertion_point(module_scope)

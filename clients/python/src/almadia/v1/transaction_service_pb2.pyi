@@ -1,3 +1,4 @@
+from almadia.v1 import producer_service_pb2 as _producer_service_pb2
 from almadia.v1 import record_pb2 as _record_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
@@ -110,6 +111,20 @@ class ComparedOffset(_message.Message):
     source: _record_pb2.TopicPartition
     def __init__(self, source: _Optional[_Union[_record_pb2.TopicPartition, _Mapping]] = ..., offset: _Optional[int] = ..., note: _Optional[str] = ..., from_offset: _Optional[int] = ...) -> None: ...
 
+class DeleteTransactionalProducersRequest(_message.Message):
+    __slots__ = ["producers"]
+    PRODUCERS_FIELD_NUMBER: _ClassVar[int]
+    producers: _containers.RepeatedCompositeFieldContainer[_producer_service_pb2.ProducerToDelete]
+    def __init__(self, producers: _Optional[_Iterable[_Union[_producer_service_pb2.ProducerToDelete, _Mapping]]] = ...) -> None: ...
+
+class DeleteTransactionalProducersResponse(_message.Message):
+    __slots__ = ["deleted_ids", "kept_ids"]
+    DELETED_IDS_FIELD_NUMBER: _ClassVar[int]
+    KEPT_IDS_FIELD_NUMBER: _ClassVar[int]
+    deleted_ids: _containers.RepeatedScalarFieldContainer[str]
+    kept_ids: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, deleted_ids: _Optional[_Iterable[str]] = ..., kept_ids: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class GetTransactionRequest(_message.Message):
     __slots__ = ["transaction", "transaction_id"]
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
@@ -141,6 +156,20 @@ class ListProducerNotesResponse(_message.Message):
     notes: _containers.RepeatedCompositeFieldContainer[ProducerNote]
     restricted: bool
     def __init__(self, notes: _Optional[_Iterable[_Union[ProducerNote, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., restricted: bool = ...) -> None: ...
+
+class ListTransactionalProducersRequest(_message.Message):
+    __slots__ = ["page_token"]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    page_token: str
+    def __init__(self, page_token: _Optional[str] = ...) -> None: ...
+
+class ListTransactionalProducersResponse(_message.Message):
+    __slots__ = ["next_page_token", "producers"]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    PRODUCERS_FIELD_NUMBER: _ClassVar[int]
+    next_page_token: str
+    producers: _containers.RepeatedCompositeFieldContainer[TransactionalProducerInfo]
+    def __init__(self, producers: _Optional[_Iterable[_Union[TransactionalProducerInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class ListTransactionsRequest(_message.Message):
     __slots__ = ["page_size", "page_token", "topic"]
@@ -247,6 +276,18 @@ class TransactionInfo(_message.Message):
     state: TransactionState
     transaction_id: str
     def __init__(self, transaction_id: _Optional[str] = ..., state: _Optional[_Union[TransactionState, str]] = ..., deadline_ms: _Optional[int] = ..., begin_time_ms: _Optional[int] = ..., group: _Optional[str] = ..., producer_id: _Optional[str] = ..., producer_epoch: _Optional[int] = ..., staged: _Optional[_Iterable[_Union[StagedRecords, _Mapping]]] = ..., pending: _Optional[_Iterable[_Union[_record_pb2.TopicPartition, _Mapping]]] = ..., kafka: bool = ...) -> None: ...
+
+class TransactionalProducerInfo(_message.Message):
+    __slots__ = ["has_note", "producer_epoch", "producer_id", "used_ms"]
+    HAS_NOTE_FIELD_NUMBER: _ClassVar[int]
+    PRODUCER_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
+    USED_MS_FIELD_NUMBER: _ClassVar[int]
+    has_note: bool
+    producer_epoch: int
+    producer_id: str
+    used_ms: int
+    def __init__(self, producer_id: _Optional[str] = ..., producer_epoch: _Optional[int] = ..., used_ms: _Optional[int] = ..., has_note: bool = ...) -> None: ...
 
 class TransactionState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()

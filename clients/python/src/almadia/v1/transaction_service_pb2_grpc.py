@@ -57,6 +57,16 @@ class TransactionServiceStub(object):
                 request_serializer=almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesRequest.SerializeToString,
                 response_deserializer=almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesResponse.FromString,
                 )
+        self.ListTransactionalProducers = channel.unary_unary(
+                '/almadia.v1.TransactionService/ListTransactionalProducers',
+                request_serializer=almadia_dot_v1_dot_transaction__service__pb2.ListTransactionalProducersRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_transaction__service__pb2.ListTransactionalProducersResponse.FromString,
+                )
+        self.DeleteTransactionalProducers = channel.unary_unary(
+                '/almadia.v1.TransactionService/DeleteTransactionalProducers',
+                request_serializer=almadia_dot_v1_dot_transaction__service__pb2.DeleteTransactionalProducersRequest.SerializeToString,
+                response_deserializer=almadia_dot_v1_dot_transaction__service__pb2.DeleteTransactionalProducersResponse.FromString,
+                )
 
 
 class TransactionServiceServicer(object):
@@ -160,6 +170,28 @@ class TransactionServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListTransactionalProducers(self, request, context):
+        """Lists the producers that BeginTransaction has named, with or without a note. Kafka's transactional ids
+        are not among them. Needs the feature "producer-deletion".
+
+        Access: PRODUCER_DESCRIBE or TOPIC_WRITE or CLUSTER_DESCRIBE
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def DeleteTransactionalProducers(self, request, context):
+        """Forgets such producers, with their notes. A deleted name is new afterwards, and its running instance
+        gets TRANSACTION_FENCED. A failed call may have deleted some of them, so repeat it. Needs the feature
+        "producer-deletion".
+
+        Access: PRODUCER_MANAGE on producers.producer_id
+        Access: PRODUCER_MANAGE if nothing is named
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_TransactionServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -197,6 +229,16 @@ def add_TransactionServiceServicer_to_server(servicer, server):
                     servicer.ListProducerNotes,
                     request_deserializer=almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesRequest.FromString,
                     response_serializer=almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesResponse.SerializeToString,
+            ),
+            'ListTransactionalProducers': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListTransactionalProducers,
+                    request_deserializer=almadia_dot_v1_dot_transaction__service__pb2.ListTransactionalProducersRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_transaction__service__pb2.ListTransactionalProducersResponse.SerializeToString,
+            ),
+            'DeleteTransactionalProducers': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeleteTransactionalProducers,
+                    request_deserializer=almadia_dot_v1_dot_transaction__service__pb2.DeleteTransactionalProducersRequest.FromString,
+                    response_serializer=almadia_dot_v1_dot_transaction__service__pb2.DeleteTransactionalProducersResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -332,5 +374,39 @@ class TransactionService(object):
         return grpc.experimental.unary_unary(request, target, '/almadia.v1.TransactionService/ListProducerNotes',
             almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesRequest.SerializeToString,
             almadia_dot_v1_dot_transaction__service__pb2.ListProducerNotesResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListTransactionalProducers(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.TransactionService/ListTransactionalProducers',
+            almadia_dot_v1_dot_transaction__service__pb2.ListTransactionalProducersRequest.SerializeToString,
+            almadia_dot_v1_dot_transaction__service__pb2.ListTransactionalProducersResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DeleteTransactionalProducers(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/almadia.v1.TransactionService/DeleteTransactionalProducers',
+            almadia_dot_v1_dot_transaction__service__pb2.DeleteTransactionalProducersRequest.SerializeToString,
+            almadia_dot_v1_dot_transaction__service__pb2.DeleteTransactionalProducersResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

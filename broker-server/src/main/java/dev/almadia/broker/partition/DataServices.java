@@ -12,6 +12,7 @@ import dev.almadia.broker.partition.produce.BatchRouter;
 import dev.almadia.broker.partition.produce.ByteBudget;
 import dev.almadia.broker.partition.produce.CheckedTopics;
 import dev.almadia.broker.partition.produce.DataLimits;
+import dev.almadia.broker.partition.produce.DeleteProducersHandler;
 import dev.almadia.broker.partition.produce.GrownTopics;
 import dev.almadia.broker.partition.produce.KafkaConfirmations;
 import dev.almadia.broker.partition.produce.OpenProducerHandler;
@@ -71,6 +72,7 @@ public final class DataServices implements AutoCloseable {
   private final ProduceHandler producing;
   private final OpenProducerHandler openings;
   private final ProducerQueries queries;
+  private final DeleteProducersHandler deletions;
   private final CheckedTopics checked;
   private final SealCalls seals;
   private final ProduceStreamContext streaming;
@@ -96,6 +98,7 @@ public final class DataServices implements AutoCloseable {
     seals = new SealCalls(leaders, partitions, topics);
     openings = new OpenProducerHandler(leaders, partitions, topics, seals);
     queries = new ProducerQueries(leaders, partitions, topics);
+    deletions = new DeleteProducersHandler(leaders, partitions, topics);
     checked = new CheckedTopics(broker, queries);
     var router = new BatchRouter(leaders, new GrownTopics(seals, openings), checked);
     producing = new ProduceHandler(broker, topics, writer, budget, router);
@@ -180,6 +183,8 @@ public final class DataServices implements AutoCloseable {
             OpeningServiceGrpc.getOpenInPartitionsMethod(), Answers.unary(openings::openHere))
         .addMethod(OpeningServiceGrpc.getReadProducersMethod(), Answers.unary(queries::readHere))
         .addMethod(OpeningServiceGrpc.getSealPartitionsMethod(), Answers.unary(seals::sealHere))
+        .addMethod(
+            OpeningServiceGrpc.getDeleteInPartitionsMethod(), Answers.unary(deletions::deleteHere))
         .build();
   }
 
@@ -204,6 +209,7 @@ public final class DataServices implements AutoCloseable {
         .addMethod(DataMethods.FENCE_PRODUCER, Answers.unary(openings::fence))
         .addMethod(DataMethods.GET_PRODUCER, Answers.unary(queries::get))
         .addMethod(DataMethods.LIST_PRODUCERS, Answers.unary(queries::list))
+        .addMethod(DataMethods.DELETE_PRODUCERS, Answers.unary(deletions::delete))
         .addMethod(DataMethods.GET_RECORD_RULES, Answers.unary(new RecordRules(broker)::get))
         .build();
   }

@@ -23,18 +23,21 @@ import picocli.CommandLine.Parameters;
 /** The {@code producers} commands, for named producers. */
 @Command(
     name = "producers",
-    description = "Show and fence the named producers of a topic.",
+    description = "Show, fence and delete the named producers of a topic.",
     footer = {
       "  almadia producers list orders",
       "  almadia producers describe orders orders-writer",
       "  almadia producers fence orders orders-writer",
+      "  almadia producers prune orders --idle-for 30d --dry-run",
       ""
     },
     commandListHeading = "%nCommands:%n",
     subcommands = {
       ProducersCommand.ListProducers.class,
       ProducersCommand.Describe.class,
-      ProducersCommand.Fence.class
+      ProducersCommand.Fence.class,
+      ProducerCleanupCommands.Delete.class,
+      ProducerCleanupCommands.Prune.class
     })
 @SuppressWarnings("unused") // Read by picocli.
 public final class ProducersCommand {
@@ -59,21 +62,25 @@ public final class ProducersCommand {
     @Override
     protected int run(Admin admin) {
       List<ProducerInfo> producers = admin.listProducers(topic);
-      Table table = new Table("PRODUCER", "EPOCH", "PARTITIONS", "LAST APPEND");
-      for (ProducerInfo one : producers) {
-        table.row(
-            one.getProducerId(),
-            one.getProducerEpoch(),
-            one.getPartitionCount(),
-            Units.instant(one.getLastAppendTimeMs()));
-      }
       output()
           .list(
               ListProducersResponse.newBuilder().addAllProducers(producers).build(),
               producers,
-              table);
+              table(producers));
       return ExitCode.OK;
     }
+  }
+
+  static Table table(List<ProducerInfo> producers) {
+    Table table = new Table("PRODUCER", "EPOCH", "PARTITIONS", "LAST APPEND");
+    for (ProducerInfo one : producers) {
+      table.row(
+          one.getProducerId(),
+          one.getProducerEpoch(),
+          one.getPartitionCount(),
+          Units.instant(one.getLastAppendTimeMs()));
+    }
+    return table;
   }
 
   private static Table positions(List<ProducerPosition> positions) {

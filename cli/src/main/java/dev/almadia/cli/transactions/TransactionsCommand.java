@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code transactions} commands. */
 @Command(
     name = "transactions",
-    description = "Show and abort transactions.",
+    description = "Show and abort transactions, and delete their producers.",
     footer = {
       "  almadia transactions list",
       "  almadia transactions describe " + TransactionsCommand.EXAMPLE_ID,
@@ -35,7 +35,8 @@ import picocli.CommandLine.Parameters;
     subcommands = {
       TransactionsCommand.ListTransactions.class,
       TransactionsCommand.Describe.class,
-      TransactionsCommand.Abort.class
+      TransactionsCommand.Abort.class,
+      TransactionalProducersCommand.class
     })
 @SuppressWarnings("unused") // Read by picocli.
 public final class TransactionsCommand {

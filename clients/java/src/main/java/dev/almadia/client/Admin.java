@@ -13,6 +13,8 @@ import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.DecommissionBrokerRequest;
+import dev.almadia.v1.DeleteProducersRequest;
+import dev.almadia.v1.DeleteProducersResponse;
 import dev.almadia.v1.DeleteTopicRequest;
 import dev.almadia.v1.DiscardOtherHistoriesRequest;
 import dev.almadia.v1.DiscardOtherHistoriesResponse;
@@ -54,6 +56,7 @@ import dev.almadia.v1.Partition;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ProducerInfo;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.ProducerToDelete;
 import dev.almadia.v1.RebalanceRequest;
 import dev.almadia.v1.RecommissionBrokerRequest;
 import dev.almadia.v1.ResolveOffsetsRequest;
@@ -248,6 +251,23 @@ public final class Admin {
     FenceProducerRequest request =
         FenceProducerRequest.newBuilder().setTopic(topic).setProducerId(producerId).build();
     return calls.write(ProducerServiceGrpc.getFenceProducerMethod(), request, timeout);
+  }
+
+  /**
+   * Makes a topic forget named producers; their records stay. A deleted name is new afterwards, and
+   * its running instance is refused. Safe to retry: a failed call may have deleted some of them.
+   *
+   * @param producers any number; they are sent in several requests
+   * @return which of them were deleted or kept; unknown names are left out
+   */
+  public DeleteProducersResponse deleteProducers(String topic, List<ProducerToDelete> producers) {
+    DeleteProducersResponse.Builder all = DeleteProducersResponse.newBuilder();
+    for (List<ProducerToDelete> part : Pages.split(producers)) {
+      var request = DeleteProducersRequest.newBuilder().setTopic(topic).addAllProducers(part);
+      all.mergeFrom(
+          calls.write(ProducerServiceGrpc.getDeleteProducersMethod(), request.build(), timeout));
+    }
+    return all.build();
   }
 
   /** Lists the partitions of a topic (empty: all topics), sorted by topic and number. */

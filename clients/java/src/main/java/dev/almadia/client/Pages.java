@@ -1,13 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import dev.almadia.v1.ProducerToDelete;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Reads all pages of a paginated listing. */
+/** Reads all pages of a paginated listing, and splits long requests. */
 final class Pages {
+  /** Most producers that a broker deletes in one call. */
+  private static final int DELETIONS_MAX = 1_000;
+
   private Pages() {}
+
+  /** Splits a deletion into the parts of one request each. */
+  static List<List<ProducerToDelete>> split(List<ProducerToDelete> producers) {
+    List<List<ProducerToDelete>> parts = new ArrayList<>();
+    for (int from = 0; from < producers.size(); from += DELETIONS_MAX) {
+      parts.add(producers.subList(from, Math.min(producers.size(), from + DELETIONS_MAX)));
+    }
+    return parts;
+  }
 
   /**
    * All items of a list.

@@ -2,16 +2,23 @@
 package dev.almadia.client;
 
 import dev.almadia.v1.AbortTransactionRequest;
+import dev.almadia.v1.DeleteTransactionalProducersRequest;
+import dev.almadia.v1.DeleteTransactionalProducersResponse;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Failure;
 import dev.almadia.v1.GetTransactionRequest;
 import dev.almadia.v1.GetTransactionResponse;
+import dev.almadia.v1.ListTransactionalProducersRequest;
+import dev.almadia.v1.ListTransactionalProducersResponse;
 import dev.almadia.v1.ListTransactionsRequest;
 import dev.almadia.v1.ListTransactionsResponse;
+import dev.almadia.v1.ProducerToDelete;
 import dev.almadia.v1.TransactionServiceGrpc;
+import dev.almadia.v1.TransactionalProducerInfo;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -110,6 +117,42 @@ public final class TransactionAdmin {
           e.reason().equals(Reasons.name(ErrorReason.ERROR_REASON_TRANSACTION_OVER));
       throw isCommitted ? e.withOutcome(Outcome.NOT_APPLIED) : withReason(e);
     }
+  }
+
+  /** Lists the named producers of transactions, sorted by name. Reads all pages. */
+  public List<TransactionalProducerInfo> listProducers() {
+    return Pages.readAll(
+            token ->
+                calls.read(
+                    TransactionServiceGrpc.getListTransactionalProducersMethod(),
+                    ListTransactionalProducersRequest.newBuilder().setPageToken(token).build(),
+                    timeout,
+                    ATTEMPT),
+            ListTransactionalProducersResponse::getProducersList,
+            ListTransactionalProducersResponse::getNextPageToken)
+        .stream()
+        .sorted(Comparator.comparing(TransactionalProducerInfo::getProducerId))
+        .toList();
+  }
+
+  /**
+   * Forgets named producers of transactions, with their commit metadata. A deleted name is new
+   * afterwards, and its running instance is fenced. Safe to retry: a failed call may have deleted
+   * some of them.
+   *
+   * @param producers any number; they are sent in several requests
+   * @return which of them were deleted or kept; unknown names are left out
+   */
+  public DeleteTransactionalProducersResponse deleteProducers(List<ProducerToDelete> producers) {
+    var all = DeleteTransactionalProducersResponse.newBuilder();
+    for (List<ProducerToDelete> part : Pages.split(producers)) {
+      all.mergeFrom(
+          calls.write(
+              TransactionServiceGrpc.getDeleteTransactionalProducersMethod(),
+              DeleteTransactionalProducersRequest.newBuilder().addAllProducers(part).build(),
+              timeout));
+    }
+    return all.build();
   }
 
   private <Q, R> R read(MethodDescriptor<Q, R> method, Q request) {

@@ -51,6 +51,7 @@ class WaitingCallsTest {
           entry("ProduceAtomic", "parts {topic: '$'" + BATCH + "}"),
           entry("OpenProducer", "topic: '$' producer_id: 'later'"),
           entry("FenceProducer", "topic: '$' producer_id: 'later'"),
+          entry("DeleteProducers", "topic: '$' producers {producer_id: 'later'}"),
           entry("BeginTransaction", "only {topic: '$'}"),
           entry("TrimPartition", "topic: '$' before_offset: 1"),
           entry("ResetOffsets", "group: '$' topics: '$' position {latest {}}"),
@@ -75,7 +76,7 @@ class WaitingCallsTest {
       UpdateMirror DeleteMirror GetProducer ListProducers UpdateQueueGroup DeleteQueueGroup
       RedriveDeadLetters RegisterSchema DeleteSchema UpdateSubjectConfig ImportSchemas CreateTopic
       RestoreCluster MarkObjectStore DiscardOtherHistories UpdateTopic DeleteTopic
-      CompactPartition CommitTransaction AbortTransaction
+      CompactPartition CommitTransaction AbortTransaction DeleteTransactionalProducers
       """;
 
   private static KafkaCluster kafka;

@@ -5,12 +5,14 @@ import dev.almadia.broker.coordinator.core.Capacity.Resource;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.core.ProducerDeletions;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.internal.v1.CopyOffsets;
 import dev.almadia.internal.v1.DecisionPart;
+import dev.almadia.internal.v1.DeleteTransactionalProducers;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.GroupsState;
@@ -23,6 +25,7 @@ import dev.almadia.internal.v1.TransactionalProducer;
 import dev.almadia.internal.v1.TransactionsState;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.v1.ProducerNote;
+import dev.almadia.v1.ProducerToDelete;
 import dev.almadia.v1.TransactionState;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -242,7 +245,7 @@ public final class TransactionTable {
           TransactionErrors.full(
               "producers of one coordinator",
               FrozenLimits.TRANSACTIONAL_PRODUCERS_MAX,
-              "Keep a producer's name across restarts, or begin without a producer_id"));
+              "Keep a producer's name across restarts, or remove old names with 'almadia transactions producers prune'"));
     }
     TransactionalProducer before = producer(name);
     TransactionalProducer now =
@@ -349,6 +352,32 @@ public final class TransactionTable {
   /** All producers, by name. */
   public List<TransactionalProducer> producers() {
     return List.copyOf(producers.values());
+  }
+
+  /** The names of those producers that exist. */
+  public List<String> known(List<ProducerToDelete> asked) {
+    return asked.stream()
+        .map(ProducerToDelete::getProducerId)
+        .filter(producers::containsKey)
+        .toList();
+  }
+
+  /**
+   * The command for those that meet their conditions. It spares one that is used before it applies.
+   */
+  public DeleteTransactionalProducers deletionOf(List<ProducerToDelete> asked) {
+    DeleteTransactionalProducers.Builder deletion = DeleteTransactionalProducers.newBuilder();
+    for (ProducerToDelete one : asked) {
+      TransactionalProducer known = producers.get(one.getProducerId());
+      if (known != null && ProducerDeletions.allows(one, known.getEpoch(), known.getUsedMs())) {
+        deletion
+            .addProducersBuilder()
+            .setProducerId(known.getProducerId())
+            .setEpoch(known.getEpoch())
+            .setUsedMs(known.getUsedMs());
+      }
+    }
+    return deletion.build();
   }
 
   public KafkaTransactions kafka() {

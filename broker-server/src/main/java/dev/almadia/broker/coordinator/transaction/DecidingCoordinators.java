@@ -16,6 +16,7 @@ import dev.almadia.internal.v1.CloseTransactions;
 import dev.almadia.internal.v1.DecideResponse;
 import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.DecisionServiceGrpc;
+import dev.almadia.internal.v1.DeleteTransactionalProducers;
 import dev.almadia.internal.v1.DeliverRequest;
 import dev.almadia.internal.v1.DeliverResponse;
 import dev.almadia.internal.v1.DeliveredDecisions;
@@ -28,8 +29,10 @@ import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.internal.v1.TransactionalProducer;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.ProducerNote;
+import dev.almadia.v1.ProducerToDelete;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -225,6 +228,52 @@ final class DecidingCoordinators
                         return answer.build();
                       });
             });
+  }
+
+  CompletableFuture<DecideResponse> producers(long log) {
+    return readTable(log, TransactionTable::producers)
+        .thenApply(
+            all -> {
+              DecideResponse.Builder answer = DecideResponse.newBuilder();
+              for (TransactionalProducer one : all) {
+                answer
+                    .addProducersBuilder()
+                    .setProducerId(one.getProducerId())
+                    .setProducerEpoch(one.getEpoch())
+                    .setUsedMs(one.getUsedMs())
+                    .setHasNote(!one.getNote().isEmpty());
+              }
+              return answer.build();
+            });
+  }
+
+  /** Deletes the producers that meet their conditions, and then reads which of them have gone. */
+  CompletableFuture<DecideResponse> deleteProducers(long log, List<ProducerToDelete> asked) {
+    record Seen(List<String> known, DeleteTransactionalProducers deletion) {}
+    return readTable(log, table -> new Seen(table.known(asked), table.deletionOf(asked)))
+        .thenCompose(
+            seen ->
+                appendDeletion(log, seen.deletion)
+                    .thenCompose(applied -> readTable(log, table -> table.known(asked)))
+                    .thenApply(left -> deletionAnswer(seen.known, Set.copyOf(left))));
+  }
+
+  private CompletableFuture<?> appendDeletion(long log, DeleteTransactionalProducers deletion) {
+    return deletion.getProducersCount() == 0
+        ? CompletableFuture.completedFuture(deletion)
+        : append(
+            log,
+            deletion.getSerializedSize(),
+            nowMs -> GroupCommand.newBuilder().setDeleteProducers(deletion));
+  }
+
+  private static DecideResponse deletionAnswer(List<String> before, Set<String> after) {
+    DecideResponse.Builder answer = DecideResponse.newBuilder();
+    answer
+        .getDeletionBuilder()
+        .addAllDeletedIds(before.stream().filter(name -> !after.contains(name)).toList())
+        .addAllKeptIds(before.stream().filter(after::contains).toList());
+    return answer.build();
   }
 
   /** Waits for the deliveries of a decision that this broker has applied as the leader. */

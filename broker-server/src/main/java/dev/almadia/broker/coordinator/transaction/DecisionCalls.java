@@ -188,7 +188,7 @@ public final class DecisionCalls {
     return coordinators().thenApply(topic -> coordinatorOf(topic, name));
   }
 
-  private static long coordinatorOf(TopicImage topic, String name) {
+  static long coordinatorOf(TopicImage topic, String name) {
     byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
     return topic
         .partitions()

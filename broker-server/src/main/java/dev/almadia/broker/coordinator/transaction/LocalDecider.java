@@ -50,6 +50,9 @@ final class LocalDecider {
                       .thenApply(LocalDecider::unlessEarly));
       case AWAIT -> coordinators.await(log, request.getAwait(), request.getWaitMs());
       case NOTES -> coordinators.notes(log, request.getWaitMs());
+      case PRODUCERS -> coordinators.producers(log);
+      case DELETE_PRODUCERS ->
+          coordinators.deleteProducers(log, request.getDeleteProducers().getProducersList());
       case ABORT -> inquire(logs, log, abortOf(request.getAbort()));
       case INQUIRY -> inquire(logs, log, request.getInquiry());
       case KAFKA ->

@@ -39,6 +39,7 @@ public final class TransactionServices {
   private final TransactionQueries queries;
   private final TransactionAccess checked;
   private final NoteListing notes;
+  private final ProducerAdministration producers;
   private final TransactionSweeper<TransactionHandle> stagedSweeper;
   private final TransactionSweeper<OpenKafkaTransaction> markerSweeper;
 
@@ -63,6 +64,7 @@ public final class TransactionServices {
     atomic = new AtomicProduceHandler(broker, data.produceHandler(), handler);
     queries = new TransactionQueries(leaders, partitions, coordinators, calls);
     notes = new NoteListing(broker, calls);
+    producers = new ProducerAdministration(broker, calls);
     checked = new TransactionAccess(broker, broker.access(), queries, handler);
     stagedSweeper = new TransactionSweeper<>(broker, calls, new StagedSweeper(broker, partitions));
     stagedSweeper.start();
@@ -153,6 +155,12 @@ public final class TransactionServices {
         .addMethod(TransactionServiceGrpc.getGetTransactionMethod(), Answers.unary(checked::get))
         .addMethod(TransactionServiceGrpc.getListTransactionsMethod(), Answers.unary(checked::list))
         .addMethod(TransactionServiceGrpc.getListProducerNotesMethod(), Answers.unary(notes::list))
+        .addMethod(
+            TransactionServiceGrpc.getListTransactionalProducersMethod(),
+            Answers.unary(producers::list))
+        .addMethod(
+            TransactionServiceGrpc.getDeleteTransactionalProducersMethod(),
+            Answers.unary(producers::delete))
         .build();
   }
 

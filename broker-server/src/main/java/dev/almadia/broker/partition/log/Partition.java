@@ -21,9 +21,11 @@ import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.LongPoll;
 import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.internal.v1.DeleteInPartitionsRequest;
 import dev.almadia.internal.v1.KnownProducers;
 import dev.almadia.internal.v1.MirrorState;
 import dev.almadia.internal.v1.OpenInPartitionsRequest;
+import dev.almadia.internal.v1.PartitionDeletion;
 import dev.almadia.internal.v1.PartitionOpening;
 import dev.almadia.internal.v1.PartitionToSeal;
 import dev.almadia.internal.v1.SealPartitionsRequest;
@@ -449,6 +451,11 @@ public final class Partition {
     var query = new ProducerStateQuery(partition, question);
     broker.raft().propose(raftGroupId, query);
     return query.reply;
+  }
+
+  /** Deletes named producers, or only tells which ones it would delete. */
+  public CompletableFuture<PartitionDeletion> deleteProducers(DeleteInPartitionsRequest request) {
+    return new ProducerDeletionStep(request).start(shared, raftGroupId);
   }
 
   /** Seals the partition of a topic that has grown, and reports what it held before. */

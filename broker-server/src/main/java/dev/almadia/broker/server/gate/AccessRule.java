@@ -7,6 +7,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.almadia.broker.metadata.core.access.Roles;
 import dev.almadia.v1.AccessServiceGrpc;
+import dev.almadia.v1.DeleteTransactionalProducersRequest;
 import dev.almadia.v1.Permission;
 import java.util.EnumSet;
 import java.util.List;
@@ -158,6 +159,7 @@ record AccessRule(Descriptors.MethodDescriptor method, List<Clause> clauses) {
     return !isReadOnly()
         && (needs(Permission.PERMISSION_TOPIC_MANAGE)
             || needs(Permission.PERMISSION_GROUP_MANAGE)
+            || method.getInputType().equals(DeleteTransactionalProducersRequest.getDescriptor())
             || needs(Permission.PERMISSION_CLUSTER_OPERATE)
             || needs(Permission.PERMISSION_CLUSTER_ADMINISTER));
   }

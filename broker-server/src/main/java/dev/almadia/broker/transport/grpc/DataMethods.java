@@ -15,6 +15,8 @@ import dev.almadia.internal.v1.OpaqueProduceStreamRequest;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.v1.ConsumeRequest;
 import dev.almadia.v1.ConsumerServiceGrpc;
+import dev.almadia.v1.DeleteProducersRequest;
+import dev.almadia.v1.DeleteProducersResponse;
 import dev.almadia.v1.FenceProducerRequest;
 import dev.almadia.v1.FenceProducerResponse;
 import dev.almadia.v1.FetchRequest;
@@ -65,6 +67,8 @@ public final class DataMethods {
       ProducerServiceGrpc.getGetProducerMethod();
   public static final MethodDescriptor<ListProducersRequest, ListProducersResponse> LIST_PRODUCERS =
       ProducerServiceGrpc.getListProducersMethod();
+  public static final MethodDescriptor<DeleteProducersRequest, DeleteProducersResponse>
+      DELETE_PRODUCERS = ProducerServiceGrpc.getDeleteProducersMethod();
 
   public static final MethodDescriptor<GetRecordRulesRequest, GetRecordRulesResponse>
       GET_RECORD_RULES = ProducerServiceGrpc.getGetRecordRulesMethod();
@@ -147,6 +151,7 @@ public final class DataMethods {
         .addMethod(FENCE_PRODUCER)
         .addMethod(GET_PRODUCER)
         .addMethod(LIST_PRODUCERS)
+        .addMethod(DELETE_PRODUCERS)
         .addMethod(GET_RECORD_RULES)
         .build();
   }

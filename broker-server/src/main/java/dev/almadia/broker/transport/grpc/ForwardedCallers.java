@@ -39,6 +39,7 @@ public final class ForwardedCallers {
               KafkaDataServiceGrpc.getAppendKafkaMethod(),
               KafkaDataServiceGrpc.getFetchKafkaMethod(),
               KafkaDataServiceGrpc.getResolveKafkaMethod(),
+              OpeningServiceGrpc.getDeleteInPartitionsMethod(),
               OpeningServiceGrpc.getOpenInPartitionsMethod(),
               OpeningServiceGrpc.getReadProducersMethod(),
               QueueLaneServiceGrpc.getCallLaneMethod(),

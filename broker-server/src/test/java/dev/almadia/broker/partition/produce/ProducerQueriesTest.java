@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.v1.DeleteProducersRequest;
+import dev.almadia.v1.DeleteProducersResponse;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FenceProducerRequest;
 import dev.almadia.v1.FenceProducerResponse;
@@ -20,6 +22,7 @@ import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerInfo;
 import dev.almadia.v1.ProducerPosition;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.ProducerToDelete;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
@@ -27,6 +30,7 @@ import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -111,6 +115,85 @@ class ProducerQueriesTest {
     }
     refused(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, () -> get(2, "no-topic", "p"));
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, () -> get(2, "where", "not a name"));
+  }
+
+  private static DeleteProducersResponse delete(int broker, String topic, ProducerToDelete... all) {
+    return stub(broker)
+        .deleteProducers(
+            DeleteProducersRequest.newBuilder()
+                .setTopic(topic)
+                .addAllProducers(List.of(all))
+                .build());
+  }
+
+  private static ProducerToDelete named(String id) {
+    return ProducerToDelete.newBuilder().setProducerId(id).build();
+  }
+
+  private static long open(String topic, String id) {
+    return stub(2)
+        .openProducer(OpenProducerRequest.newBuilder().setTopic(topic).setProducerId(id).build())
+        .getProducerEpoch();
+  }
+
+  @Test
+  void aDeletedNameIsNewAndItsOldInstanceIsRefused() {
+    cluster.createTopic("deleted", 6);
+    long epoch = open("deleted", "p");
+    produce("deleted", "p", 1, epoch, 1);
+
+    assertThat(delete(1, "deleted", named("p"), named("unknown")))
+        .isEqualTo(DeleteProducersResponse.newBuilder().addDeletedIds("p").build());
+
+    assertThat(get(2, "deleted", "p")).isEmpty();
+    assertThat(delete(3, "deleted", named("p")).getSerializedSize()).isZero();
+    refused(
+        ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_EPOCH,
+        () -> produce("deleted", "p", 1, epoch, 2));
+    long next = open("deleted", "p");
+    refused(ErrorReason.ERROR_REASON_PRODUCER_FENCED, () -> produce("deleted", "p", 2, epoch, 1));
+    assertThat(produce("deleted", "p", 1, next, 1).getFirstOffset()).isOne();
+  }
+
+  @Test
+  void aProducerThatWasUsedSinceItWasListedStaysInAllPartitions() {
+    cluster.createTopic("pruned", 6);
+    List.of("idle", "opened").forEach(id -> open("pruned", id));
+    long epoch = open("pruned", "writer");
+    ProducerToDelete[] listed =
+        list(1, "pruned", 0, "").getProducersList().stream()
+            .map(
+                one ->
+                    named(one.getProducerId()).toBuilder()
+                        .setMaxEpoch(one.getProducerEpoch())
+                        .setMaxTimeMs(one.getLastAppendTimeMs())
+                        .build())
+            .toArray(ProducerToDelete[]::new);
+    open("pruned", "opened");
+    produce("pruned", "writer", 4, epoch, 1);
+
+    DeleteProducersResponse done = delete(2, "pruned", listed);
+
+    assertThat(done.getDeletedIdsList()).containsExactly("idle");
+    assertThat(done.getKeptIdsList()).containsExactly("opened", "writer");
+    assertThat(list(3, "pruned", 0, "").getProducersList())
+        .extracting(ProducerInfo::getPartitionCount)
+        .containsExactly(6, 6);
+  }
+
+  @Test
+  void aDeletionNeedsOneToAThousandDifferentLastingNames() {
+    cluster.createTopic("invalid", 1);
+    ProducerToDelete[] tooMany =
+        IntStream.range(0, 1_001).mapToObj(n -> named("p" + n)).toArray(ProducerToDelete[]::new);
+    ErrorReason invalid = ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
+
+    refused(invalid, () -> delete(1, "invalid"));
+    refused(invalid, () -> delete(1, "invalid", tooMany));
+    refused(invalid, () -> delete(1, "invalid", named("p"), named("p")));
+    refused(invalid, () -> delete(1, "invalid", named("~transient")));
+    refused(invalid, () -> delete(1, "invalid", named("not a name")));
+    refused(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, () -> delete(1, "no-topic", named("p")));
   }
 
   @Test
