@@ -23,8 +23,9 @@ def ending_threads() -> Iterator[None]:
     """The threads of the lanes and streams that the block begins must end."""
     earlier = set(threading.enumerate())
     yield
-    for thread in set(threading.enumerate()) - earlier:
-        if thread.name.startswith("almadia-"):
+    # A lane may still begin a stream, whose thread is listed before it can be joined.
+    while threads := [thread for thread in set(threading.enumerate()) - earlier if thread.name.startswith("almadia-")]:
+        for thread in filter(threading.Thread.is_alive, threads):
             thread.join(HANG_SECONDS)
             assert not thread.is_alive()
 
