@@ -49,6 +49,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -432,6 +433,23 @@ class GroupServiceTest {
     var deleted =
         groups(3).deleteGroup(DeleteGroupRequest.newBuilder().setGroup("listed-1").build());
     refused(ErrorReason.ERROR_REASON_GROUP_NOT_FOUND, () -> get(1, "listed-1"));
+  }
+
+  @Test
+  void pagesMissNoGroupWhenEachCoordinatorSendsOnlyAPart() throws Exception {
+    topic("many-groups", 1, 1);
+    List<String> names = IntStream.range(100, 500).mapToObj(n -> "many-" + n).toList();
+    names.parallelStream().forEach(name -> commit(1, name, offset("many-groups", 0, 1)));
+
+    List<GroupSummary> all = new ArrayList<>();
+    String token = "";
+    do {
+      ListGroupsResponse page = list(2, 30, token, "many-");
+      all.addAll(page.getGroupsList());
+      token = page.getNextPageToken();
+    } while (!token.isEmpty());
+
+    assertThat(all).extracting(GroupSummary::getGroup).containsExactlyElementsOf(names);
   }
 
   @Test

@@ -175,7 +175,7 @@ final class GroupGrowth {
     if (before == 0
         && newBlocks.add(OffsetBlocks.startOf(key))
         && !group.offsets().countsBlockOf(key)) {
-      offsetBytes += HeapBytes.ofBlock(topic);
+      offsetBytes += HeapBytes.ofBlock(topic.length());
     }
   }
 }

@@ -73,7 +73,7 @@ final class GroupOffsets {
   /** Whether the partition's block has an offset, and so counts in {@link #heapBytes}. */
   boolean countsBlockOf(PartitionKey key) {
     int place = placeOf(key);
-    return place >= 0 && OffsetBlocks.hasStored(blocks[place]);
+    return place >= 0 && OffsetBlocks.heapBytesOf(blocks[place]) > 0;
   }
 
   /** The index of the partition's block, or the complement of the index that it would get. */
@@ -147,7 +147,7 @@ final class GroupOffsets {
         });
     offsets.blocks = byBlock.values().stream().map(OffsetBlocks::of).toArray(byte[][]::new);
     for (byte[] block : offsets.blocks) {
-      offsets.heapBytes += heapBytesOf(block);
+      offsets.heapBytes += OffsetBlocks.heapBytesOf(block);
     }
     return offsets;
   }
@@ -168,7 +168,7 @@ final class GroupOffsets {
       }
     } else {
       count(OffsetBlocks.find(blocks[place], key.partition()), -1);
-      heapBytes -= heapBytesOf(blocks[place]);
+      heapBytes -= OffsetBlocks.heapBytesOf(blocks[place]);
       splice(place, 1, OffsetBlocks.with(blocks[place], key.partition(), record));
     }
     count(record, 1);
@@ -185,15 +185,8 @@ final class GroupOffsets {
     }
     if (block != null) {
       blocks[place] = block;
-      heapBytes += heapBytesOf(block);
+      heapBytes += OffsetBlocks.heapBytesOf(block);
     }
-  }
-
-  /** A block without any offset counts with its group's members. */
-  private static int heapBytesOf(byte[] block) {
-    return OffsetBlocks.hasStored(block)
-        ? HeapBytes.ofBlock(OffsetBlocks.first(block).getSource().getTopic())
-        : 0;
   }
 
   private void count(@Nullable PartitionRecord record, int sign) {

@@ -42,8 +42,10 @@ final class GroupStore {
   /** Such a group is in use until it has not committed for this long. */
   private static final long IN_USE_MS = 3_600_000;
 
-  /** So many packed groups count as recent, however old they are. */
-  static final int RECENT_MIN = 100;
+  /**
+   * So many packed groups count as recent, however old they are. Measuring a lag reads the disk.
+   */
+  static final int RECENT_MIN = 32;
 
   /** All groups by name; sorted, so that checkpoints are deterministic. */
   private final NavigableMap<String, StoredGroup> groups = new TreeMap<>();

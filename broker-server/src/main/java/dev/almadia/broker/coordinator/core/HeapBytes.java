@@ -64,8 +64,8 @@ public final class HeapBytes {
     return GROUP + ofText(name);
   }
 
-  static int ofBlock(String topic) {
-    return BLOCK + topic.length();
+  static int ofBlock(int topicBytes) {
+    return BLOCK + topicBytes;
   }
 
   static int ofOffset(long offset, String note, boolean isCopied) {

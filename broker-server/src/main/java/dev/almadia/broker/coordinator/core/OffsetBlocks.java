@@ -93,16 +93,16 @@ final class OffsetBlocks {
     return records;
   }
 
-  /** Whether {@link GroupOffsets#isStored} holds for one of its records. */
-  static boolean hasStored(byte[] block) {
+  /** What {@link HeapBytes} counts for the block itself; 0 unless one of its records is stored. */
+  static int heapBytesOf(byte[] block) {
     Reader reader = new Reader(block);
     while (reader.maybeAdvance()) {
       Entry entry = reader.entry;
-      if (entry.hasOffset || (!entry.rest.isEmpty() && reader.record().hasNegativeOffset())) {
-        return true;
+      if (entry.hasOffset || (!entry.rest.isEmpty() && GroupOffsets.isStored(reader.record()))) {
+        return HeapBytes.ofBlock(entry.topic.size());
       }
     }
-    return false;
+    return 0;
   }
 
   /** A copy in which the partition has this record, or none. Null if that copy would be empty. */

@@ -140,8 +140,8 @@ class PackedGroupsTest {
     assertThat(names(ReadGroupsRequest.newBuilder().setRecentAtMs(toy.timeMs)))
         .contains(ToyCoordinator.GROUP, "flink", "run-1")
         .doesNotContain("run-0");
-    assertThat(names(ReadGroupsRequest.newBuilder().setAfter("run-19").setFilter("9").setLimit(2)))
-        .containsExactly("run-29", "run-39");
+    assertThat(names(ReadGroupsRequest.newBuilder().setAfter("run-19").setFilter("2").setLimit(2)))
+        .containsExactly("run-2", "run-20");
   }
 
   private List<String> names(ReadGroupsRequest.Builder request) {
