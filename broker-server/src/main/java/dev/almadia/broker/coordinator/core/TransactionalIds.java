@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
 /** The transactional ids of one coordinator, within their bounds. Shard thread only. */
 final class TransactionalIds {
   /**
-   * A coordinator keeps ids with so much heap, about 1,200, even if other state has filled the
-   * memory. Otherwise each new id would replace one that is in use.
+   * A coordinator keeps ids with so much heap, about 600, even if other state has filled the
+   * memory. Otherwise each new id would replace one that is in use. The floors of all 16
+   * coordinators must leave room for transactions under a small limit.
    */
-  static final long FLOOR_BYTES = 512 << 10;
+  static final long FLOOR_BYTES = 256 << 10;
 
   /**
    * The ids with at most one transaction, longest idle first. Flink leaves one behind with each

@@ -219,13 +219,13 @@ class AdmissionTest {
   void aFewIdsStayAlthoughOtherStateFillsTheMemory() {
     memory.of(Bound.TRANSACTIONS).add("topic orders", 1 << 20);
 
-    assertThat(IntStream.range(0, 1_000)).allMatch(n -> passes("", init(idOf(n))));
+    assertThat(IntStream.range(0, 500)).allMatch(n -> passes("", init(idOf(n))));
     nowMs += FrozenLimits.PRODUCER_IDLE_MS;
     var close = GroupCommand.newBuilder().setClose(CloseTransactions.newBuilder().setTimeMs(nowMs));
 
     assertThat(machine.transactions().hasEvictable(nowMs)).isFalse();
     assertThat(passes("", close)).isTrue();
-    assertThat(ids()).hasSize(1_000);
+    assertThat(ids()).hasSize(500);
   }
 
   @Test
