@@ -49,7 +49,6 @@ public final class CoordinatorCapacities {
     this.memory = memory;
     members = new FairShares(memory.partOf(Bound.GROUPS) / 2);
     excess = new FairShares(memory.partOf(Bound.GROUPS) / 32);
-    String keep = "keep the names of producers across restarts";
     String end =
         "end open transactions, and look for partitions without a leader with 'almadia doctor'";
     limit(
@@ -69,19 +68,19 @@ public final class CoordinatorCapacities {
         "producers of one coordinator",
         FrozenLimits.TRANSACTIONAL_PRODUCERS_MAX,
         0,
-        keep);
-    limit(
+        "delete idle names with 'almadia transactions producers prune'");
+    // Health does not watch these two: new ids replace idle ones, so a full table is normal.
+    limits.put(
         Resource.IDS,
-        "transactional ids of a coordinator",
-        FrozenLimits.TRANSACTIONAL_IDS_MAX,
-        0,
-        keep);
-    limit(
+        new Limit(
+            "transactional ids of a coordinator", FrozenLimits.TRANSACTIONAL_IDS_MAX, 0, end));
+    limits.put(
         Resource.ID_NAME_BYTES,
-        "bytes of a coordinator's transactional ids",
-        FrozenLimits.TRANSACTIONAL_ID_BYTES_MAX,
-        0,
-        keep);
+        new Limit(
+            "bytes of a coordinator's transactional ids",
+            FrozenLimits.TRANSACTIONAL_ID_BYTES_MAX,
+            0,
+            end));
     limit(Resource.MARKERS, "markers that a coordinator owes", FrozenLimits.MARKERS_MAX, 240, end);
     limit(
         Resource.RANGES,

@@ -150,7 +150,7 @@ public final class Admission {
     if (ids.fits(name) && !(ids.isAboveFloor() && capacity.isShort(growth))) {
       return Decision.ok();
     }
-    List<String> replaced = ids.claimFor(name);
+    List<String> replaced = ids.claimFor(name, none.owner());
     entry.addAllReplacedIds(replaced);
     reservations.add(() -> ids.release(replaced));
     return replaced.isEmpty() ? reserve(growth) : Decision.ok();

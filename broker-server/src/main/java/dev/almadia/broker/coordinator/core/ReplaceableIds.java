@@ -92,9 +92,10 @@ final class ReplaceableIds {
 
   /**
    * Claims the first ids whose names have so many bytes, or all if there are too few. They stay
-   * claimed until {@link #release}.
+   * claimed until {@link #release}. Owners that are smaller than the claimant keep theirs, or a
+   * team with only open transactions could displace all others.
    */
-  List<String> claim(int nameBytes, Predicate<String> isBusy) {
+  List<String> claim(int nameBytes, String claimant, Predicate<String> isBusy) {
     List<String> chosen = new ArrayList<>();
     int missingBytes = nameBytes;
     for (Owner owner : largestFirst) {
@@ -108,6 +109,9 @@ final class ReplaceableIds {
             }
           }
         }
+      }
+      if (owner.name.equals(claimant)) {
+        break;
       }
     }
     return chosen;

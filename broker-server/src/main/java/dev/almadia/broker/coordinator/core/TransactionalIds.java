@@ -117,8 +117,8 @@ final class TransactionalIds {
   }
 
   /** The leader chooses idle ids that make room for a new one, and later releases them. */
-  List<String> claimFor(String name) {
-    return replaceable.claim(bytesOf(name), other -> !isIdle(other));
+  List<String> claimFor(String name, String owner) {
+    return replaceable.claim(bytesOf(name), owner, other -> !isIdle(other));
   }
 
   void release(List<String> claimed) {

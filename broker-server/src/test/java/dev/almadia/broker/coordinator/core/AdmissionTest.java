@@ -206,6 +206,17 @@ class AdmissionTest {
   }
 
   @Test
+  void aTeamWhoseIdsAreAllBusyDisplacesNoSmallerTeam() {
+    assertThat(passes("shop", init("shop"))).isTrue();
+
+    for (int n = 0; n < 3_000 && passes("ads", init(idOf(n))); n++) {
+      boolean unused = passes("ads", add(idOf(n), 3));
+    }
+
+    assertThat(ids()).contains("shop").hasSizeBetween(500, 2_999);
+  }
+
+  @Test
   void aFullTableReplacesAnIdOfTheLargestOwnerForACallerWithoutCredentials() {
     start(1 << 30, new byte[0]);
     assertThat(passes("shop", init("shop"))).isTrue();

@@ -76,7 +76,7 @@ class TransactionalIdsTest {
               .map(TransactionalIdRecord::getName)
               .toList();
 
-      List<String> claimed = ids.claimFor("next");
+      List<String> claimed = ids.claimFor("next", "newcomer");
 
       assertThat(claimed).isEqualTo(expected);
       if (random.nextInt(4) == 0) {
