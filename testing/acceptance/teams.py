@@ -287,7 +287,8 @@ class Run:
         print("  restart")
         for bound in sorted(stored):
             wait_until(lambda: self.memory("used", STOPPED)[bound] >= 0.99 * before[bound], f"{before[bound]} of {bound} are loaded", 60)
-            used, limit = (self.memory(kind, STOPPED)[bound] for kind in ("used", "limit"))
+            # The metric of a kind's limit depends on what the other kinds leave.
+            used, limit = self.memory("used", STOPPED)[bound], smaller[bound]
             print(f"    {bound}: {used / 2**20:.1f} of {limit >> 20} MiB, {before[bound] / 2**20:.1f} before")
             demand(used > limit, f"the state is not above the smaller {bound}")
 
