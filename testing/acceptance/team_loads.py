@@ -69,7 +69,7 @@ def newcomers(team: Team, number: int) -> None:
     """Kafka producers, Kafka's transactional ids and transient producers. Idle ones make room for them, so none is refused."""
     kafka, topic = bulk_clients.Kafka(team), f"{team.name}.bulk"
     kafka.produce(topic, [bulk_clients.produce_request(topic, range(team.partitions), ids) for ids in kafka.new_producers(300 * [""])])
-    kafka.new_producers([f"{team.name}.checkpoint-{number}-{each:0500}" for each in range(3_000)])
+    kafka.new_producers([f"{team.name}.checkpoint-{number}-{each:0500}" for each in range(50 * team.partitions)])
     for each in range(20):
         team.call("ProducerService/OpenProducer", topic=topic, producerId=f"~{team.name}-{number}-{each}")
 
