@@ -2,16 +2,13 @@
 package dev.almadia.broker.coordinator.core;
 
 import com.google.common.collect.Comparators;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.ExtensionRegistryLite;
+import com.google.common.primitives.Bytes;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupsState;
 import dev.almadia.internal.v1.PartitionRecord;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -33,9 +30,6 @@ import org.jspecify.annotations.Nullable;
  * #find} may return a copy.
  */
 final class GroupStore {
-  private static final int GROUP_TAG =
-      GroupsState.GROUPS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
-
   /** A group that commits for longer than this after its creation is no one-time reader. */
   private static final long LASTING_MS = 60_000;
 
@@ -150,24 +144,17 @@ final class GroupStore {
 
   /** The bytes of a GroupsState with these groups and the other fields of {@code rest}. */
   byte[] checkpoint(GroupsState rest) {
-    List<byte[]> records = new ArrayList<>(groups.size());
-    groups.forEach((name, group) -> records.add(unpack(name, group).record().toByteArray()));
-    long size = rest.getSerializedSize();
-    for (byte[] record : records) {
-      size += CodedOutputStream.computeByteArraySize(GroupsState.GROUPS_FIELD_NUMBER, record);
-    }
-    byte[] state = new byte[Math.toIntExact(size)];
-    CodedOutputStream out = CodedOutputStream.newInstance(state);
-    try {
-      for (byte[] record : records) {
-        out.writeByteArray(GroupsState.GROUPS_FIELD_NUMBER, record);
-      }
-      rest.writeTo(out);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    out.checkNoSpaceLeft();
-    return state;
+    // Encoded messages that follow each other are one message with all their fields.
+    List<byte[]> parts = new ArrayList<>(groups.size() + 1);
+    groups.forEach(
+        (name, group) ->
+            parts.add(
+                GroupsState.newBuilder()
+                    .addGroups(unpack(name, group).record())
+                    .build()
+                    .toByteArray()));
+    parts.add(rest.toByteArray());
+    return Bytes.concat(parts.toArray(byte[][]::new));
   }
 
   /**
@@ -177,30 +164,47 @@ final class GroupStore {
     GroupStore store = new GroupStore();
     Set<Long> sessionIds = new HashSet<>();
     GroupsState.Builder rest = GroupsState.newBuilder();
-    CodedInputStream in = CodedInputStream.newInstance(state);
+    ByteBuffer in = ByteBuffer.wrap(state);
     try {
-      while (!in.isAtEnd()) {
-        int start = in.getTotalBytesRead();
-        int tag = in.readTag();
-        if (tag == GROUP_TAG) {
-          GroupRecord kept =
-              in.readMessage(GroupRecord.parser(), ExtensionRegistryLite.getEmptyRegistry());
+      while (in.hasRemaining()) {
+        int start = in.position();
+        skipField(in);
+        GroupsState field = GroupsState.parser().parseFrom(state, start, in.position() - start);
+        if (field.getGroupsCount() == 0) {
+          rest.mergeFrom(field);
+        }
+        for (GroupRecord kept : field.getGroupsList()) {
           if (!hasSoundOwners(kept, sessionIds) || !store.maybeAppend(kept)) {
             return null;
           }
-        } else if (in.skipField(tag)) {
-          rest.mergeFrom(ByteString.copyFrom(state, start, in.getTotalBytesRead() - start));
-        } else {
-          return null;
         }
       }
-    } catch (IOException e) {
+    } catch (InvalidProtocolBufferException e) {
       return null;
     }
     store.lastSessionId = rest.getLastSessionId();
     return sessionIds.stream().allMatch(id -> id >= 0 && id <= store.lastSessionId)
         ? new Restored(store, rest.build())
         : null;
+  }
+
+  /** Skips a number or a nested message. The parser refuses what is neither, or is cut short. */
+  private static void skipField(ByteBuffer in) {
+    boolean isNested = (varint(in) & 7) == WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    long number = varint(in);
+    if (isNested) {
+      in.position(in.position() + (int) Math.max(0, Math.min(number, in.remaining())));
+    }
+  }
+
+  private static long varint(ByteBuffer in) {
+    long number = 0;
+    byte next = -1;
+    for (int shift = 0; next < 0 && in.hasRemaining(); shift += 7) {
+      next = in.get();
+      number |= (next & 0x7fL) << shift;
+    }
+    return number;
   }
 
   /** Takes a group that comes after all others, and that a checkpoint would repeat exactly. */
