@@ -169,7 +169,12 @@ initial-brokers: 1=127.0.0.1:9401
 # Limit on all registered schemas. Each broker holds them in its Java heap.
 # schema-memory-bytes: 128MiB
 
+# A consumer group without members and commits expires after so many milliseconds; 0 means never. Set it alike on all brokers.
+# group-expiry-ms: 0
+
 # Limits on what clients can make a broker hold in its heap. With auto, they divide half of the heap; see docs/memory.md.
+# The first is a pool, and the next five are optional caps within it.
+# state-memory-bytes: auto
 # group-memory-bytes: auto
 # producer-memory-bytes: auto
 # transaction-memory-bytes: auto
@@ -200,7 +205,7 @@ initial-brokers: 1=127.0.0.1:9401
 
 # Producers that each partition tracks to deduplicate resends. They never expire, so keep producer names stable across
 # restarts. At most 20000.
-# max-producers-per-partition: 10000
+# max-producers-per-partition: 100000
 
 # Record ids that each partition of a topic with dedup.window tracks. Each takes about 40 bytes of memory on every replica. At
 # the limit, a partition refuses new ids until the oldest leave the window. At most 300000.

@@ -7,7 +7,7 @@ from almadia.v1 import group_service_pb2 as almadia_dot_v1_dot_group__service__p
 
 class GroupServiceStub(object):
     """Inspects and administers consumer groups: state, lag and committed offsets. Any broker accepts
-    any call. Committed offsets never expire. To join a group, use ConsumerService.Consume.
+    any call. By default, committed offsets never expire. To join a group, use ConsumerService.Consume.
     """
 
     def __init__(self, channel):
@@ -70,7 +70,7 @@ class GroupServiceStub(object):
 
 class GroupServiceServicer(object):
     """Inspects and administers consumer groups: state, lag and committed offsets. Any broker accepts
-    any call. Committed offsets never expire. To join a group, use ConsumerService.Consume.
+    any call. By default, committed offsets never expire. To join a group, use ConsumerService.Consume.
     """
 
     def ListGroups(self, request, context):
@@ -231,7 +231,7 @@ def add_GroupServiceServicer_to_server(servicer, server):
  # This class is part of an EXPERIMENTAL API.
 class GroupService(object):
     """Inspects and administers consumer groups: state, lag and committed offsets. Any broker accepts
-    any call. Committed offsets never expire. To join a group, use ConsumerService.Consume.
+    any call. By default, committed offsets never expire. To join a group, use ConsumerService.Consume.
     """
 
     @staticmethod

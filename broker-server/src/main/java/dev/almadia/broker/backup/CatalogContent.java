@@ -150,7 +150,8 @@ final class CatalogContent {
     if (broker.image().topic(TopicNames.GROUPS) == null) {
       return CompletableFuture.completedFuture(Catalog.getDefaultInstance());
     }
-    SavedGroups found = new SavedGroups(Features.isUsed(Feature.GROUP_EXPIRY, broker.image()));
+    SavedGroups found =
+        new SavedGroups(Features.isUsed(Feature.COMPRESSED_CATALOGS, broker.image()));
     CompletableFuture<?> reading =
         groups
             .readAll(0, null)

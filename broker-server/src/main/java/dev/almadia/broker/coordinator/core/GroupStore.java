@@ -39,7 +39,7 @@ final class GroupStore {
   /**
    * So many packed groups count as recent, however old they are. Measuring a lag reads the disk.
    */
-  static final int RECENT_MIN = 32;
+  static final int RECENT_MIN = 250;
 
   /** All groups by name; sorted, so that checkpoints are deterministic. */
   private final NavigableMap<String, StoredGroup> groups = new TreeMap<>();

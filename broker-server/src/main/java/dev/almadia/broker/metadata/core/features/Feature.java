@@ -124,7 +124,9 @@ public enum Feature {
   /** The names of producers can be deleted, in partitions and in coordinators. */
   PRODUCER_DELETION("producer-deletion", 5),
   /** A coordinator's leader names the idle transactional ids that a new one replaces. */
-  REPLACED_IDS("replaced-ids", 5);
+  REPLACED_IDS("replaced-ids", 5),
+  /** A catalog with many offsets holds its groups compressed. */
+  COMPRESSED_CATALOGS("compressed-catalogs", 5);
 
   private final String apiName;
   private final int level;

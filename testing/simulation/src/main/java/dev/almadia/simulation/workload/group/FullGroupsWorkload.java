@@ -52,7 +52,7 @@ public final class FullGroupsWorkload implements Workload {
         .forEach(
             broker ->
                 broker.limitMemory(
-                    Bound.GROUPS, workload.caller.random().between(8L << 10, 128L << 10)));
+                    Bound.GROUPS, workload.caller.random().between(2L << 10, 20L << 10)));
     cluster.broker(workload.caller.anyBroker()).keepDownDuring(() -> {});
     workload.next();
     return workload;
