@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongBinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +45,7 @@ public final class FairShares {
     }
   }
 
-  private final long cap;
+  private final LongBinaryOperator limitOf;
 
   /** Its lock is taken after this object's. */
   private final @Nullable FairShares pool;
@@ -54,24 +55,21 @@ public final class FairShares {
   private volatile long used;
 
   public FairShares(long limit) {
-    this(limit, null);
+    this((used, free) -> limit, null);
   }
 
-  private FairShares(long cap, @Nullable FairShares pool) {
-    this.cap = cap;
+  private FairShares(LongBinaryOperator limitOf, @Nullable FairShares pool) {
+    this.limitOf = limitOf;
     this.pool = pool;
   }
 
   /**
    * A kind of use that draws on this pool. The rule holds both in the kind and in the pool.
    *
-   * <p>Without a cap, its limit is six sevenths of what the other kinds leave. So a principal stops
-   * at three quarters of that in one kind, and can still use the others.
-   *
-   * @param cap {@link Long#MAX_VALUE} for none
+   * @param limitOf gives its limit from its own use and what the pool has free
    */
-  public FairShares newKind(long cap) {
-    return new FairShares(cap, this);
+  public FairShares newKind(LongBinaryOperator limitOf) {
+    return new FairShares(limitOf, this);
   }
 
   /**
@@ -157,13 +155,9 @@ public final class FairShares {
 
   /** The limit of a pool's kind changes with the use of the other kinds. */
   public long limit() {
-    if (pool == null) {
-      return cap;
-    }
-    long free = Math.max(0, pool.limit() - pool.used());
-    // Beyond three quarters, the limit stays above the use, or small users would be refused too.
-    long uncapped = Math.max((used + free) / 7 * 6, used + free / 7 * 3);
-    return Math.max(1, cap == Long.MAX_VALUE ? uncapped : Math.min(cap, used + free));
+    return pool == null
+        ? limitOf.applyAsLong(used, 0)
+        : Math.max(1, limitOf.applyAsLong(used, Math.max(0, pool.limit() - pool.used())));
   }
 
   public synchronized Usage usage() {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongBinaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -51,12 +52,38 @@ public final class MemoryBounds {
     FairShares pool = new FairShares(Bound.STATE.limit(memory));
     for (Bound bound : Bound.values()) {
       if (bound.isPooled()) {
-        shares.put(bound, pool.newKind(bound.isSet(memory) ? bound.limit(memory) : Long.MAX_VALUE));
+        shares.put(bound, pool.newKind(limitOfKind(bound, memory)));
       } else {
         shares.put(bound, bound == Bound.STATE ? pool : new FairShares(bound.limit(memory)));
       }
     }
-    lentToCalls = Bound.CALLS.isSet(memory) ? new FairShares(0) : pool.newKind(Long.MAX_VALUE);
+    lentToCalls = Bound.CALLS.isSet(memory) ? new FairShares(0) : pool.newKind(MemoryBounds::half);
+  }
+
+  private static LongBinaryOperator limitOfKind(Bound kind, BrokerConfig.Memory memory) {
+    long part = kind.limit(memory);
+    if (kind.isSet(memory)) {
+      return (used, free) -> Math.min(part, used + free);
+    }
+    // A backlog takes all that it gets, although its jobs could wait in the log. They also grow on
+    // a
+    // broker that becomes their leader.
+    return kind == Bound.JOBS
+        ? (used, free) -> Math.max(half(used, free), Math.min(part, threeQuarters(used, free)))
+        : MemoryBounds::threeQuarters;
+  }
+
+  /**
+   * The limit at which one principal stops at three quarters of what the other kinds leave. It
+   * stays above the kind's use, or its small users would be refused when other kinds grow.
+   */
+  private static long threeQuarters(long used, long free) {
+    return Math.max((used + free) / 7 * 6, used + free / 7 * 3);
+  }
+
+  /** Likewise, for a principal that stops at half. */
+  private static long half(long used, long free) {
+    return Math.max((used + free) / 7 * 4, used + free / 7);
   }
 
   /** The bounds of a heap of 2 GiB, for state machines that run outside a broker. */
@@ -90,13 +117,15 @@ public final class MemoryBounds {
 
   /** How to make room. For the pool, that is the remedy of its largest kind. */
   public String remedyOf(Bound bound) {
-    return bound != Bound.STATE
-        ? bound.remedy()
-        : Stream.of(Bound.values())
+    if (bound != Bound.STATE) {
+      return bound.remedy();
+    }
+    Bound largest =
+        Stream.of(Bound.values())
             .filter(Bound::isPooled)
             .max(Comparator.comparingLong(kind -> of(kind).used()))
-            .orElseThrow()
-            .remedy();
+            .orElseThrow();
+    return (lentToCalls.used() > of(largest).used() ? Bound.CALLS : largest).remedy();
   }
 
   public Refusals refusals() {
@@ -136,12 +165,21 @@ public final class MemoryBounds {
    * Whether any broker has used two thirds of a bound. Then idle state goes; health warns later.
    */
   public boolean isShort(Bound bound) {
-    boolean isShort = of(bound).used() > of(bound).limit() / 3 * 2;
+    return isUsedBeyond(bound, 2, 3);
+  }
+
+  /** Whether any broker is halfway between the largest user's refusal and the end of a bound. */
+  public boolean isAlmostExhausted(Bound bound) {
+    return isUsedBeyond(bound, 15, 16);
+  }
+
+  private boolean isUsedBeyond(Bound bound, int numerator, int denominator) {
+    boolean isBeyond = of(bound).used() > of(bound).limit() / denominator * numerator;
     for (Map<Bound, FairShares.Usage> peer : peers.values()) {
       FairShares.Usage there = peer.get(bound);
-      isShort |= there != null && there.used() > there.limit() / 3 * 2;
+      isBeyond |= there != null && there.used() > there.limit() / denominator * numerator;
     }
-    return isShort;
+    return isBeyond;
   }
 
   /**

@@ -50,8 +50,9 @@ public final class Refusals {
       if (one.unloggedCount > 0
           && (!one.isLogged || nowNanos - one.loggedNanos >= WARNING_INTERVAL_NANOS)) {
         warnings.add(
-            (one.unloggedCount == 1 ? "A request was" : one.unloggedCount + " requests were")
-                + (" refused for lack of room. " + one.message));
+            "A limit was reached "
+                + (one.unloggedCount == 1 ? "once. " : one.unloggedCount + " times. ")
+                + one.message);
         one.unloggedCount = 0;
         one.isLogged = true;
         one.loggedNanos = nowNanos;

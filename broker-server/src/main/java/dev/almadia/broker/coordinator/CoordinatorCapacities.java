@@ -56,7 +56,7 @@ public final class CoordinatorCapacities {
         "bytes for members of groups",
         members.limit(),
         0,
-        "stop unused consumers, or raise " + Bound.GROUPS.setting().key());
+        "stop unused consumers, or raise the heap");
     limit(
         Resource.GROUPS,
         "groups of a coordinator",

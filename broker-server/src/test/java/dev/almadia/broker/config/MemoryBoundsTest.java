@@ -75,9 +75,20 @@ class MemoryBoundsTest {
   void oneKindCanFillThreeQuartersOfThePool() {
     MemoryBounds memory = MemoryBounds.detached();
 
-    fill(memory, Bound.JOBS, "key:ads");
+    fill(memory, Bound.PRODUCERS, "key:ads");
 
     assertThat(percentOfPool(memory)).isBetween(74L, 75L);
+  }
+
+  @Test
+  void aBacklogOfJobsLeavesOtherKindsMoreThanTheirParts() {
+    MemoryBounds memory = MemoryBounds.detached();
+
+    fill(memory, Bound.JOBS, "key:ads");
+
+    assertThat(percentOfPool(memory)).isBetween(49L, 50L);
+    assertThat(fill(memory, Bound.PRODUCERS, "key:ads"))
+        .isGreaterThan(memory.partOf(Bound.PRODUCERS));
   }
 
   @Test

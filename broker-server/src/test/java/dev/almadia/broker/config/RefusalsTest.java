@@ -14,14 +14,13 @@ class RefusalsTest {
   @Test
   void theFirstRefusalIsLoggedAtOnceAndLaterOnesOnceAMinute() {
     refusals.note("groups", "No room");
-    assertThat(refusals.takeWarnings(7))
-        .containsExactly("A request was refused for lack of room. No room");
+    assertThat(refusals.takeWarnings(7)).containsExactly("A limit was reached once. No room");
 
     refusals.note("groups", "No room");
     refusals.note("groups", "Still none");
     assertThat(refusals.takeWarnings(MINUTE_NANOS)).isEmpty();
     assertThat(refusals.takeWarnings(7 + MINUTE_NANOS))
-        .containsExactly("2 requests were refused for lack of room. Still none");
+        .containsExactly("A limit was reached 2 times. Still none");
   }
 
   @Test

@@ -99,7 +99,7 @@ class PartitionMemoryTest {
 
     for (int id : cluster.running()) {
       MemoryBounds memory = cluster.runningBroker(id).memory();
-      await().until(() -> !memory.isShort(Bound.PRODUCERS));
+      await().until(() -> !memory.isAlmostExhausted(Bound.PRODUCERS));
     }
     assertThat(ok(large, "GetProducer", "topic: 'runs' producer_id: '~%0100d'".formatted(0)))
         .doesNotContain("positions");

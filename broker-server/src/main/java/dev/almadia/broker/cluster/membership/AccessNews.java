@@ -14,6 +14,16 @@ public final class AccessNews {
   private final AtomicLong revision = new AtomicLong();
   private final AtomicBoolean hasHeardPeer = new AtomicBoolean();
 
+  // Set by the timer thread, read by any.
+  private volatile boolean hasCluster;
+
+  /**
+   * Until then, a peer may belong to an earlier cluster, whose revisions would never be reached.
+   */
+  void enterCluster() {
+    hasCluster = true;
+  }
+
   /** The newest revision that is known here; 0 for none. */
   public long revision() {
     return revision.get();
@@ -21,7 +31,7 @@ public final class AccessNews {
 
   /** Notes a revision that some broker has applied, and that is therefore committed. */
   public void learn(long applied) {
-    if (applied > revision.get()) {
+    if (hasCluster && applied > revision.get()) {
       revision.accumulateAndGet(applied, Math::max);
     }
   }

@@ -46,6 +46,9 @@ public final class AccessWatch {
   /** Applies the rules to what the peers have told since the last turn. */
   public void turn() {
     MetadataImage image = broker.image();
+    if (!image.clusterId().isEmpty()) {
+      news.enterCluster();
+    }
     if (image.access().mode() == SecurityMode.SECURITY_MODE_ENFORCED) {
       news.learn(image.access().revision());
     }
@@ -98,9 +101,15 @@ public final class AccessWatch {
     return verdict.isBehind(broker.image().revision());
   }
 
-  /** The mode to act on. The change that a broker lacks may be the one that enforced security. */
+  /**
+   * The mode to act on. The change that a broker lacks may be the one that enforced security. A
+   * broker that still replays, or has no certificates, keeps its mode: security may be off again,
+   * and it must reach its peers to learn that.
+   */
   public SecurityMode mode() {
-    return isBehind() ? SecurityMode.SECURITY_MODE_ENFORCED : security.mode();
+    return isBehind() && security.isCurrent() && security.hasCerts()
+        ? SecurityMode.SECURITY_MODE_ENFORCED
+        : security.mode();
   }
 
   /** Why this broker refuses clients; null if its permissions are no reason. */

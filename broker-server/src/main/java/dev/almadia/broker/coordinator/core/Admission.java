@@ -150,7 +150,8 @@ public final class Admission {
     if (ids.fits(name) && !(ids.isAboveFloor() && capacity.isShort(growth))) {
       return Decision.ok();
     }
-    List<String> replaced = ids.claimFor(name, none.owner());
+    List<String> replaced =
+        ids.claimFor(name, none.owner(), entry.getKafkaTransaction().getTimeMs());
     entry.addAllReplacedIds(replaced);
     reservations.add(() -> ids.release(replaced));
     return replaced.isEmpty() ? reserve(growth) : Decision.ok();

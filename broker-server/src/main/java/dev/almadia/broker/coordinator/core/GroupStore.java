@@ -33,8 +33,11 @@ final class GroupStore {
   /** A group that commits for longer than this after its creation is no one-time reader. */
   private static final long LASTING_MS = 60_000;
 
-  /** Such a group is in use until it has not committed for this long. */
-  private static final long IN_USE_MS = 3_600_000;
+  /**
+   * Such a group is in use until it has not committed for this long. The alert on lag has the same
+   * time.
+   */
+  private static final long IN_USE_MS = 86_400_000;
 
   /**
    * So many packed groups count as recent, however old they are. Measuring a lag reads the disk.

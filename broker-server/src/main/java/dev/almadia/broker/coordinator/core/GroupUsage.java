@@ -87,9 +87,11 @@ final class GroupUsage {
     // Storing a generation is never refused, so its copy counts from the joins on.
     if (stored instanceof ConsumerGroup group) {
       memberBytes += Math.max(memberBytes, group.classic().heapBytes());
-      memberBytes += HeapBytes.UNPACKED + group.memberHeapBytes();
+      memberBytes += group.memberHeapBytes();
+      storedBytes += HeapBytes.UNPACKED;
     } else if (members != null) {
-      memberBytes += members.bytes + HeapBytes.UNPACKED;
+      memberBytes += members.bytes;
+      storedBytes += HeapBytes.UNPACKED;
     }
     if (stored instanceof PackedGroup packed) {
       storedBytes += Math.min(packed.headBytes(), STORED_HEAD_BYTES);
@@ -151,8 +153,11 @@ final class GroupUsage {
     Counted after =
         new Counted(
             ownerOf(name, principal),
-            before.storedBytes + offsetBytes + (isNew ? HeapBytes.ofGroup(name) : 0),
-            before.memberBytes + memberBytes + (unpacks ? HeapBytes.UNPACKED : 0),
+            before.storedBytes
+                + offsetBytes
+                + (isNew ? HeapBytes.ofGroup(name) : 0)
+                + (unpacks ? HeapBytes.UNPACKED : 0),
+            before.memberBytes + memberBytes,
             before.partitions + partitions,
             0);
     return Growth.of(after.owner, isNew ? "" : name)

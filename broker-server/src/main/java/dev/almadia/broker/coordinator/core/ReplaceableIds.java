@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.KafkaOutcome;
 import dev.almadia.internal.v1.TransactionalIdRecord;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * Orders the transactional ids of a coordinator for replacement. The largest owner's ids come
@@ -95,11 +97,12 @@ final class ReplaceableIds {
    * claimed until {@link #release}. Owners that are smaller than the claimant keep theirs, or a
    * team with only open transactions could displace all others.
    */
-  List<String> claim(int nameBytes, String claimant, Predicate<String> isBusy) {
+  List<String> claim(
+      int nameBytes, String claimant, Predicate<String> isBusy, ToLongFunction<String> idleMs) {
     List<String> chosen = new ArrayList<>();
     int missingBytes = nameBytes;
     for (Owner owner : largestFirst) {
-      for (Set<String> kind : List.of(owner.casual, owner.regular)) {
+      for (Set<String> kind : kindsInOrder(owner, idleMs)) {
         for (String name : kind) {
           if (!isBusy.test(name) && claimed.add(name)) {
             chosen.add(name);
@@ -115,6 +118,16 @@ final class ReplaceableIds {
       }
     }
     return chosen;
+  }
+
+  /** A producer that has just started looks casual too, so ids that are long dead go before it. */
+  private static List<Set<String>> kindsInOrder(Owner owner, ToLongFunction<String> idleMs) {
+    return !owner.casual.isEmpty()
+            && !owner.regular.isEmpty()
+            && idleMs.applyAsLong(owner.casual.iterator().next()) < FrozenLimits.CASUAL_ID_IDLE_MS
+            && idleMs.applyAsLong(owner.regular.iterator().next()) >= FrozenLimits.CASUAL_ID_IDLE_MS
+        ? List.of(owner.regular, owner.casual)
+        : List.of(owner.casual, owner.regular);
   }
 
   void release(List<String> names) {

@@ -11,6 +11,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -117,8 +118,12 @@ final class TransactionalIds {
   }
 
   /** The leader chooses idle ids that make room for a new one, and later releases them. */
-  List<String> claimFor(String name, String owner) {
-    return replaceable.claim(bytesOf(name), owner, other -> !isIdle(other));
+  List<String> claimFor(String name, String owner, long nowMs) {
+    return replaceable.claim(
+        bytesOf(name),
+        owner,
+        other -> !isIdle(other),
+        other -> nowMs - Objects.requireNonNull(find(other)).getUsedMs());
   }
 
   void release(List<String> claimed) {

@@ -284,6 +284,9 @@ final class BatchProposal implements PartitionProposal {
     }
     Decision<Ok> decision = admitted.then(ok -> validator.decision());
     if (decision.isRefused()) {
+      if (validator.decision().isRefused()) {
+        memory.noteLimit(validator.decision().error());
+      }
       broker.raft().read(raftGroupId, new Confirmation(decision.error()));
       return;
     }

@@ -121,13 +121,17 @@ public final class PartitionMemory {
    * fate. A new Kafka or transient producer always passes, and idle ones make room for it.
    */
   Decision<Runnable> admit(String principal, Growth growth) {
+    boolean isEvictable = PartitionProducers.isEvictable(growth.producerId());
+    if (!growth.producerId().isEmpty() && !isEvictable && hasOutgrownPool() && isEnabled()) {
+      return refuse(
+          Bound.PRODUCERS, producers.refuse(ErrorReason.ERROR_REASON_PRODUCER_LIMIT).error());
+    }
     long producerBytes = growth.producerBytes() + growth.idBytes();
     if (producerBytes + growth.transactionBytes() == 0 || !isEnabled()) {
       return FREE;
     }
     // A broker writes for all teams.
     String writer = principal.equals(Caller.SYSTEM.principal()) ? Caller.NOBODY : principal;
-    boolean isEvictable = PartitionProducers.isEvictable(growth.producerId());
     Decision<Ok> room =
         producers.check(
             writer,
@@ -173,10 +177,28 @@ public final class PartitionMemory {
         : transactions.refuse(ErrorReason.ERROR_REASON_TRANSACTION_LIMIT);
   }
 
+  /**
+   * A name's state grows with its writes, and these need no room. No admission gives one owner so
+   * much, so only an owner that has inflated millions of names is stopped here.
+   */
+  private boolean hasOutgrownPool() {
+    FairShares shares = broker.memory().of(Bound.PRODUCERS);
+    long bytesMax = broker.memory().of(Bound.STATE).limit() / 8 * 7;
+    return shares.used() > bytesMax && shares.heldBy(producers.owner()) > bytesMax;
+  }
+
   private Decision<Runnable> refuse(Bound bound, BrokerError error) {
     broker.memory().refusals().note(error);
     pauseNanos = PAUSE_NANOS_MIN;
     return Decision.refuse(error.with("setting", bound.setting().key()));
+  }
+
+  /** Lets the log warn if an error comes from a partition's count of names or record ids. */
+  void noteLimit(BrokerError error) {
+    if (error.reason() == ErrorReason.ERROR_REASON_PRODUCER_LIMIT
+        || error.reason() == ErrorReason.ERROR_REASON_RECORD_ID_LIMIT) {
+      broker.memory().refusals().note(error.reason().name(), error.message());
+    }
   }
 
   private boolean isEnabled() {

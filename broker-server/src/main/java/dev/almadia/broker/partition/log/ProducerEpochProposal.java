@@ -100,6 +100,7 @@ final class ProducerEpochProposal implements PartitionProposal {
     }
     if (verdict instanceof Verdict.Refused refused && refused.refusal() == Verdict.Refusal.LIMIT) {
       refusal = ProducerErrors.limit(opening.producerId(), topic, partition, producersMax);
+      memory.noteLimit(refusal);
     }
     return null;
   }

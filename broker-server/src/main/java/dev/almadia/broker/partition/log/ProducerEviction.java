@@ -19,10 +19,16 @@ final class ProducerEviction {
   /** Other brokers must evict too, and report their use, before a round shows its whole effect. */
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** The pause once this broker itself is as full as a refusal would leave it. */
+  /** The pause once this broker's own memory is almost exhausted. */
   private static final long URGENT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** These producers keep this part of the memory for producers, whatever else fills it. */
+  /**
+   * A producer may still retry for so long: Kafka's client gives up after two minutes, and
+   * librdkafka after five. Until then it goes only if the memory is almost exhausted.
+   */
+  private static final long RETRY_MS_MAX = TimeUnit.MINUTES.toMillis(5);
+
+  /** No round starts while these producers hold less than this part of the memory for producers. */
   private static final int RESERVE_DIVISOR = 8;
 
   private final BrokerContext broker;
@@ -54,19 +60,30 @@ final class ProducerEviction {
       return 0;
     }
     FairShares shares = broker.memory().of(Bound.PRODUCERS);
-    long pauseNanos = shares.used() > shares.limit() / 8 * 7 ? URGENT_PAUSE_NANOS : PAUSE_NANOS;
+    long pauseNanos = shares.used() > shares.limit() / 16 * 15 ? URGENT_PAUSE_NANOS : PAUSE_NANOS;
     if (unfinished.get() > 0 || broker.nanoTime() - lastNanos < pauseNanos) {
       return 0;
     }
     lastNanos = broker.nanoTime();
     List<PartitionMemory> all = replicas.stream().map(Partition::memory).toList();
+    boolean isUrgent = broker.memory().isAlmostExhausted(Bound.PRODUCERS);
     last =
         last.next(
             all.stream().map(PartitionMemory::evictable).toList(),
             broker.memory().partOf(Bound.PRODUCERS) / RESERVE_DIVISOR,
+            isUrgent ? 0 : RETRY_MS_MAX,
             broker.wallMillis());
     all.stream().filter(one -> last.covers(one.evictable()) && one.leads()).forEach(due::add);
     unfinished.set(due.size());
+    if (!due.isEmpty() && last.idleMs() < RETRY_MS_MAX) {
+      broker
+          .memory()
+          .refusals()
+          .note(
+              Bound.PRODUCERS.setting().key(),
+              "Recently active Kafka or transient producers were forgotten, so a retry may be stored"
+                  + (" twice; raise " + broker.memory().raisedBy(Bound.PRODUCERS).key()));
+    }
     return last.untilMs();
   }
 }

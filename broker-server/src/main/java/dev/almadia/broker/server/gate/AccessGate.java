@@ -279,7 +279,7 @@ public final class AccessGate {
   /** Whether the forwarding broker has allowed the call for a reason that this one cannot check. */
   private boolean isVouchedFor(ForwardedCallers.Mark mark, ServerCall<?, ?> call) {
     return (access.isReplayed() && mark.revision() > access.revision())
-        || mark.isListedAdmin()
+        || (mark.isListedAdmin() && access.isValid(mark.caller()))
         || (mark.caller().kind() == Caller.Kind.ANONYMOUS
             && !graceUntil.isExpired()
             && STREAM_CALLS.contains(call.getMethodDescriptor().getFullMethodName()));

@@ -24,6 +24,9 @@ final class LoginCookies {
   /** A page of another site cannot add a header to a request with cookies. */
   static final String CONSOLE_HEADER = "almadia-console";
 
+  /** Leaves room for a browser's other cookies within 8 KiB. */
+  private static final int USUAL_CHARS_MAX = 6_500;
+
   /** Browsers drop a cookie above 4,096 bytes, so a long token takes several. */
   private static final int COOKIE_CHARS_MAX = 4_000;
 
@@ -85,7 +88,12 @@ final class LoginCookies {
         Base64.getUrlEncoder()
             .withoutPadding()
             .encodeToString(refreshToken.getBytes(StandardCharsets.UTF_8));
-    set(response, REFRESH, refresh.length() <= COOKIE_CHARS_MAX ? refresh : "", "");
+    // A refresh token must not be what pushes the cookies beyond a proxy's usual 8 KiB.
+    boolean fits =
+        refresh.length() <= COOKIE_CHARS_MAX
+            && (token.length() > USUAL_CHARS_MAX
+                || token.length() + refresh.length() <= USUAL_CHARS_MAX);
+    set(response, REFRESH, fits ? refresh : "", "");
   }
 
   private static void set(HttpHeaders response, String name, String value, String path) {

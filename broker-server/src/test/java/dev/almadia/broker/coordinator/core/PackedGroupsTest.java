@@ -141,7 +141,7 @@ class PackedGroupsTest {
         .contains(ToyCoordinator.GROUP, "flink", "run-1")
         .doesNotContain("run-0");
     assertThat(names(ReadGroupsRequest.newBuilder().setAfter("run-19").setFilter("2").setLimit(2)))
-        .containsExactly("run-2", "run-20");
+        .containsExactly("run-192", "run-2");
   }
 
   private List<String> names(ReadGroupsRequest.Builder request) {

@@ -76,7 +76,7 @@ class TransactionalIdsTest {
               .map(TransactionalIdRecord::getName)
               .toList();
 
-      List<String> claimed = ids.claimFor("next", "newcomer");
+      List<String> claimed = ids.claimFor("next", "newcomer", step);
 
       assertThat(claimed).isEqualTo(expected);
       if (random.nextInt(4) == 0) {
@@ -84,6 +84,15 @@ class TransactionalIdsTest {
       }
       ids.release(claimed);
     }
+  }
+
+  @Test
+  void aDeadRegularIdGoesBeforeOneThatHasJustStarted() {
+    long nowMs = TimeUnit.DAYS.toMillis(1);
+    use("dead", true, 0);
+    use("just", false, nowMs);
+
+    assertThat(ids.claimFor("next", "", nowMs)).containsExactly("dead");
   }
 
   @Test

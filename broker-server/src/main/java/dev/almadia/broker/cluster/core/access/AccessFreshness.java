@@ -86,7 +86,7 @@ public final class AccessFreshness {
     heardAtMs = nowMs;
   }
 
-  /** Takes the facts of a turn. A pause of the process counts, because others may have gone on. */
+  /** Takes the facts of a turn. */
   public Verdict turn(long nowMs, Facts facts) {
     if (facts.toldRevision() > toldRevision) {
       toldRevision = facts.toldRevision();

@@ -33,10 +33,12 @@ public record EvictionPlan(Set<String> owners, long idleMs, long untilMs) {
   /**
    * The plan after this one, if memory is still short.
    *
-   * @param reserveBytes so much is never evicted, or other state could displace running producers
-   *     without gaining any room to speak of
+   * @param reserveBytes up to this size nothing goes, or other state could displace running
+   *     producers without gaining any room to speak of
+   * @param idleMsMin no producer goes that has been idle for less
    */
-  public EvictionPlan next(List<Evictable> replicas, long reserveBytes, long nowMs) {
+  public EvictionPlan next(
+      List<Evictable> replicas, long reserveBytes, long idleMsMin, long nowMs) {
     Map<String, Long> bytes = new HashMap<>();
     replicas.forEach(replica -> bytes.merge(replica.owner(), replica.bytes(), Long::sum));
     if (replicas.stream().mapToLong(Evictable::bytes).sum() <= reserveBytes) {
@@ -54,7 +56,8 @@ public record EvictionPlan(Set<String> owners, long idleMs, long untilMs) {
             .mapToLong(Evictable::oldestUseMs)
             .reduce(nowMs, Math::min);
     // An owner that was spared so far begins with its own longest idle producers.
-    long nextIdleMs = Math.min(nowMs - oldestMs, owners.containsAll(large) ? idleMs : nowMs) / 2;
+    long longestMs = Math.min(nowMs - oldestMs, owners.containsAll(large) ? idleMs : nowMs);
+    long nextIdleMs = Math.max(idleMsMin, longestMs / 2);
     // In the end all go, also those that a clock has dated ahead.
     return new EvictionPlan(
         large, nextIdleMs, nextIdleMs == 0 ? Long.MAX_VALUE - 1 : nowMs - nextIdleMs);

@@ -16,7 +16,7 @@ class EvictionPlanTest {
 
   @Test
   void onlyTheLargestOwnersLongestIdleProducersGo() {
-    EvictionPlan plan = EvictionPlan.NONE.next(ALL, 0, NOW_MS);
+    EvictionPlan plan = EvictionPlan.NONE.next(ALL, 0, 0, NOW_MS);
 
     assertThat(ALL).filteredOn(plan::covers).containsExactly(STALE);
     assertThat(plan.untilMs()).isEqualTo(6_000);
@@ -24,30 +24,40 @@ class EvictionPlanTest {
 
   @Test
   void nothingGoesWithinTheReserve() {
-    assertThat(ALL).noneMatch(EvictionPlan.NONE.next(ALL, 1_499, NOW_MS)::covers);
+    assertThat(ALL).noneMatch(EvictionPlan.NONE.next(ALL, 1_499, 0, NOW_MS)::covers);
   }
 
   @Test
   void aProducerThatCannotGoDoesNotProtectYoungerOnes() {
     EvictionPlan plan = EvictionPlan.NONE;
     for (int round = 0; round < 10; round++) {
-      plan = plan.next(ALL, 0, NOW_MS);
+      plan = plan.next(ALL, 0, 0, NOW_MS);
     }
 
     assertThat(ALL).filteredOn(plan::covers).containsExactly(STALE, RUNNING);
   }
 
   @Test
-  void anOwnerThatBecomesTheLargestKeepsItsRunningProducers() {
-    EvictionPlan deep = EvictionPlan.NONE.next(List.of(RUNNING), 0, NOW_MS);
+  void producersThatMayStillRetryStayInEveryRound() {
+    EvictionPlan plan = EvictionPlan.NONE;
+    for (int round = 0; round < 20; round++) {
+      plan = plan.next(ALL, 0, 300, NOW_MS);
+    }
 
-    assertThat(deep.next(List.of(OF_SMALL_OWNER), 0, NOW_MS).untilMs()).isEqualTo(5_000);
+    assertThat(ALL).filteredOn(plan::covers).containsExactly(STALE);
+  }
+
+  @Test
+  void anOwnerThatBecomesTheLargestKeepsItsRunningProducers() {
+    EvictionPlan deep = EvictionPlan.NONE.next(List.of(RUNNING), 0, 0, NOW_MS);
+
+    assertThat(deep.next(List.of(OF_SMALL_OWNER), 0, 0, NOW_MS).untilMs()).isEqualTo(5_000);
   }
 
   @Test
   void producersFromAClockThatWasAheadCountAsJustActive() {
     Evictable future = new Evictable("key:ads", 500, 2 * NOW_MS);
 
-    assertThat(EvictionPlan.NONE.next(List.of(future), 0, NOW_MS).covers(future)).isTrue();
+    assertThat(EvictionPlan.NONE.next(List.of(future), 0, 0, NOW_MS).covers(future)).isTrue();
   }
 }
