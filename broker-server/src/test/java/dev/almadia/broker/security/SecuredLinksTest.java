@@ -7,9 +7,12 @@ import static dev.almadia.broker.server.BrokerClusterTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.security.tls.TestCertificates;
+import dev.almadia.broker.server.Broker;
 import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
+import dev.almadia.broker.transport.grpc.ForwardedCallers;
 import dev.almadia.internal.v1.AskClusterRequest;
 import dev.almadia.internal.v1.AskClusterResponse;
 import dev.almadia.internal.v1.BrokerRegistration;
@@ -18,16 +21,25 @@ import dev.almadia.internal.v1.ControlRequest;
 import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.internal.v1.PeerServiceGrpc;
 import dev.almadia.internal.v1.RegisterBrokerRequest;
+import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.DecommissionBrokerRequest;
 import dev.almadia.v1.ProduceStreamRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
+import dev.almadia.v1.RefuseCertificateRequest;
+import dev.almadia.v1.SecurityMode;
+import dev.almadia.v1.SetSecurityModeRequest;
+import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptors;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -47,6 +59,7 @@ class SecuredLinksTest {
   static void start() throws Exception {
     cluster = new TestCluster(folder, 1).secured().startAll();
     cluster.createTopic("orders", 1);
+    cluster.createTopic("payments", 1);
   }
 
   @AfterAll
@@ -113,6 +126,63 @@ class SecuredLinksTest {
     cluster.certificates().requestBroker(4).write(cluster.certsOf(4));
     cluster.reloadCertificates(4);
     cluster.awaitReady();
+  }
+
+  @Test
+  void aRefusedAdminIsNotServedThroughABrokerThatMissedTheRefusal() throws Exception {
+    String stolen = "ab".repeat(32);
+    long missed = cluster.runningBroker(1).access().revision();
+    assertThat(produce(forwardingAdmin(stolen, missed), "payments", 0, "a")).isZero();
+
+    var unused =
+        AccessServiceGrpc.newBlockingStub(cluster.channel(1))
+            .refuseCertificate(
+                RefuseCertificateRequest.newBuilder().setFingerprint(stolen).build());
+
+    assertThatThrownBy(() -> produce(forwardingAdmin(stolen, missed), "payments", 0, "b"))
+        .hasMessageContaining("UNAUTHENTICATED");
+    assertThat(produce(forwardingAdmin("cd".repeat(32), missed), "payments", 0, "c")).isOne();
+  }
+
+  /** Calls as broker 2 forwards them for a certificate that only its own {@code admins} names. */
+  private static Channel forwardingAdmin(String fingerprint, long revision) throws Exception {
+    Caller admin =
+        new Caller(Caller.Kind.CERTIFICATE, "cn:operator", List.of(), fingerprint, Caller.NEVER);
+    Metadata headers = new Metadata();
+    headers.put(ForwardedCallers.HEADER, ForwardedCallers.encode(admin, revision, true));
+    return ClientInterceptors.intercept(
+        internal(cluster.certificates().broker(2)),
+        MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  @Test
+  void aBrokerReturnsWithoutCertificatesAfterSecurityIsTurnedOff(@TempDir Path own)
+      throws Exception {
+    try (TestCluster three = new TestCluster(own, 3).secured().startAll()) {
+      await().until(() -> three.runningBroker(2).access().isEnforced());
+      var unused =
+          AccessServiceGrpc.newBlockingStub(three.channel(1))
+              .setSecurityMode(
+                  SetSecurityModeRequest.newBuilder()
+                      .setMode(SecurityMode.SECURITY_MODE_OFF)
+                      .build());
+      three.awaitSettled();
+      three.stop(1);
+      three.createTopic("later", 1);
+      Map<String, String> settings = three.settings(1);
+      settings.remove("certs");
+
+      Broker plain = three.startOutsider(settings);
+      try {
+        Channel channel =
+            three.channelToPort(plain.publicPort(), InsecureChannelCredentials.create());
+        await()
+            .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+            .until(() -> BrokerClusterTest.topicNames(channel).contains("later"));
+      } finally {
+        plain.kill();
+      }
+    }
   }
 
   private static String registeredKey(int brokerId) {
