@@ -106,7 +106,7 @@ final class ActiveCoordinator {
     String group = request.getGroup();
     if (request.hasPrincipal()) {
       LOG.warn(
-          "Kafka group '{}' has no room for more offsets. The limits are {} offsets and {} KiB for a group, and group-memory-bytes. Delete unused groups or offsets, or shorten their metadata",
+          "Kafka group '{}' has no room for more offsets. The limits are {} offsets and {} KiB for a group, and the broker's memory, which 'almadia cluster health' shows. Delete unused groups or offsets, or shorten their metadata",
           SafeText.of(group),
           FrozenLimits.PARTITIONS_OF_GROUP_MAX,
           FrozenLimits.KAFKA_COMMIT_BYTES_MAX >> 10);
