@@ -159,7 +159,8 @@ class SecuredLinksTest {
   void aBrokerReturnsWithoutCertificatesAfterSecurityIsTurnedOff(@TempDir Path own)
       throws Exception {
     try (TestCluster three = new TestCluster(own, 3).secured().startAll()) {
-      await().until(() -> three.runningBroker(2).access().isEnforced());
+      // Meanwhile the brokers note the revision at which security is enforced.
+      three.createTopic("earlier", 1);
       var unused =
           AccessServiceGrpc.newBlockingStub(three.channel(1))
               .setSecurityMode(
@@ -169,19 +170,26 @@ class SecuredLinksTest {
       three.awaitSettled();
       three.stop(1);
       three.createTopic("later", 1);
-      Map<String, String> settings = three.settings(1);
-      settings.remove("certs");
 
-      Broker plain = three.startOutsider(settings);
-      try {
-        Channel channel =
-            three.channelToPort(plain.publicPort(), InsecureChannelCredentials.create());
-        await()
-            .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-            .until(() -> BrokerClusterTest.topicNames(channel).contains("later"));
-      } finally {
-        plain.kill();
-      }
+      catchUpWithoutCertificates(three);
+      // A restart may replay that revision before a peer tells of it. An empty disk cannot.
+      three.wipe(1);
+      catchUpWithoutCertificates(three);
+    }
+  }
+
+  private static void catchUpWithoutCertificates(TestCluster three) throws Exception {
+    Map<String, String> settings = three.settings(1);
+    settings.remove("certs");
+    Broker plain = three.startOutsider(settings);
+    try {
+      Channel channel =
+          three.channelToPort(plain.publicPort(), InsecureChannelCredentials.create());
+      await()
+          .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+          .until(() -> BrokerClusterTest.topicNames(channel).contains("later"));
+    } finally {
+      plain.kill();
     }
   }
 
