@@ -68,8 +68,10 @@ public final class MemoryBounds {
     // A backlog takes all that it gets, although its jobs could wait in the log. They also grow on
     // a
     // broker that becomes their leader.
+    long leastBytes = Math.min(part, Bound.STATE.limit(memory) / 7 * 2);
     return kind == Bound.JOBS
-        ? (used, free) -> Math.max(half(used, free), Math.min(part, threeQuarters(used, free)))
+        ? (used, free) ->
+            Math.max(half(used, free), Math.min(leastBytes, threeQuarters(used, free)))
         : MemoryBounds::threeQuarters;
   }
 

@@ -1,4 +1,3 @@
-// Copyright The Almadia Authors
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.access;
 

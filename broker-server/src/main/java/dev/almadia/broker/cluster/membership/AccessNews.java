@@ -1,4 +1,3 @@
-// Copyright The Almadia Authors
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.membership;
 
@@ -14,16 +13,6 @@ public final class AccessNews {
   private final AtomicLong revision = new AtomicLong();
   private final AtomicBoolean hasHeardPeer = new AtomicBoolean();
 
-  // Set by the timer thread, read by any.
-  private volatile boolean hasCluster;
-
-  /**
-   * Until then, a peer may belong to an earlier cluster, whose revisions would never be reached.
-   */
-  void enterCluster() {
-    hasCluster = true;
-  }
-
   /** The newest revision that is known here; 0 for none. */
   public long revision() {
     return revision.get();
@@ -31,7 +20,7 @@ public final class AccessNews {
 
   /** Notes a revision that some broker has applied, and that is therefore committed. */
   public void learn(long applied) {
-    if (hasCluster && applied > revision.get()) {
+    if (applied > revision.get()) {
       revision.accumulateAndGet(applied, Math::max);
     }
   }

@@ -1,4 +1,3 @@
-// Copyright The Almadia Authors
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.membership;
 
@@ -46,9 +45,6 @@ public final class AccessWatch {
   /** Applies the rules to what the peers have told since the last turn. */
   public void turn() {
     MetadataImage image = broker.image();
-    if (!image.clusterId().isEmpty()) {
-      news.enterCluster();
-    }
     if (image.access().mode() == SecurityMode.SECURITY_MODE_ENFORCED) {
       news.learn(image.access().revision());
     }

@@ -120,14 +120,19 @@ final class ReplaceableIds {
     return chosen;
   }
 
-  /** A producer that has just started looks casual too, so ids that are long dead go before it. */
+  /**
+   * A producer that has just started looks casual too, so a regular id that is idle for longer goes
+   * before it.
+   */
   private static List<Set<String>> kindsInOrder(Owner owner, ToLongFunction<String> idleMs) {
-    return !owner.casual.isEmpty()
-            && !owner.regular.isEmpty()
-            && idleMs.applyAsLong(owner.casual.iterator().next()) < FrozenLimits.CASUAL_ID_IDLE_MS
-            && idleMs.applyAsLong(owner.regular.iterator().next()) >= FrozenLimits.CASUAL_ID_IDLE_MS
-        ? List.of(owner.regular, owner.casual)
-        : List.of(owner.casual, owner.regular);
+    if (owner.casual.isEmpty() || owner.regular.isEmpty()) {
+      return List.of(owner.casual, owner.regular);
+    }
+    long casualMs = idleMs.applyAsLong(owner.casual.iterator().next());
+    long regularMs = idleMs.applyAsLong(owner.regular.iterator().next());
+    return casualMs >= Math.min(regularMs, FrozenLimits.CASUAL_ID_IDLE_MS)
+        ? List.of(owner.casual, owner.regular)
+        : List.of(owner.regular, owner.casual);
   }
 
   void release(List<String> names) {

@@ -24,7 +24,8 @@ final class ProducerEviction {
 
   /**
    * A producer may still retry for so long: Kafka's client gives up after two minutes, and
-   * librdkafka after five. Until then it goes only if the memory is almost exhausted.
+   * librdkafka after five. Until then it goes only if the memory is almost exhausted, or such
+   * producers hold half of it.
    */
   private static final long RETRY_MS_MAX = TimeUnit.MINUTES.toMillis(5);
 
@@ -66,10 +67,14 @@ final class ProducerEviction {
     }
     lastNanos = broker.nanoTime();
     List<PartitionMemory> all = replicas.stream().map(Partition::memory).toList();
-    boolean isUrgent = broker.memory().isAlmostExhausted(Bound.PRODUCERS);
+    List<EvictionPlan.Evictable> held = all.stream().map(PartitionMemory::evictable).toList();
+    // A flood of new producers must not keep record ids and names out.
+    boolean isUrgent =
+        broker.memory().isAlmostExhausted(Bound.PRODUCERS)
+            || held.stream().mapToLong(EvictionPlan.Evictable::bytes).sum() > shares.limit() / 2;
     last =
         last.next(
-            all.stream().map(PartitionMemory::evictable).toList(),
+            held,
             broker.memory().partOf(Bound.PRODUCERS) / RESERVE_DIVISOR,
             isUrgent ? 0 : RETRY_MS_MAX,
             broker.wallMillis());

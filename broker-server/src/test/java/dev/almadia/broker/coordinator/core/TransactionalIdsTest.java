@@ -76,7 +76,7 @@ class TransactionalIdsTest {
               .map(TransactionalIdRecord::getName)
               .toList();
 
-      List<String> claimed = ids.claimFor("next", "newcomer", step);
+      List<String> claimed = ids.claimFor("next", "newcomer", step + TimeUnit.HOURS.toMillis(1));
 
       assertThat(claimed).isEqualTo(expected);
       if (random.nextInt(4) == 0) {
@@ -88,7 +88,7 @@ class TransactionalIdsTest {
 
   @Test
   void aDeadRegularIdGoesBeforeOneThatHasJustStarted() {
-    long nowMs = TimeUnit.DAYS.toMillis(1);
+    long nowMs = 1_000;
     use("dead", true, 0);
     use("just", false, nowMs);
 
