@@ -44,6 +44,8 @@ class RegistryBackupTest {
         new TestCluster(Files.createDirectory(folder.resolve(name)), brokers)
             .with("object-store", "file:" + folder.resolve("store"))
             .with("object-keep-ms", "1000")
+            // With a cap, a test can fill the memory for groups and leave room for topics.
+            .with("group-memory-bytes", "16MiB")
             .startAll();
     channel = cluster.channel(1);
     return cluster;
