@@ -106,9 +106,9 @@ public final class MemoryBounds {
     return Math.min(kind.limit(settings), of(Bound.STATE).limit());
   }
 
-  /** The room that the pool lends to subscriptions. It has none if {@link Bound#CALLS} is set. */
-  public FairShares lentToCalls() {
-    return lentToCalls;
+  /** Opens an empty holding. The pool lends it nothing if {@link Bound#CALLS} is set. */
+  public ReaderMemory openReader(String principal) {
+    return new ReaderMemory(of(Bound.CALLS), lentToCalls, principal);
   }
 
   /** The setting that gives a bound more room. */

@@ -2,7 +2,6 @@
 package dev.almadia.kafka.data;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.kafka.KafkaFetches;
@@ -53,7 +52,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
       ClusterView cluster, KafkaData data, ResponseMemory memory, boolean usesSendfile) {
     this.cluster = cluster;
     this.data = data;
-    this.sessions = new FetchSessions(data.broker().memory().of(Bound.CALLS));
+    this.sessions = new FetchSessions(data.broker().memory());
     this.memory = memory;
     this.usesSendfile = usesSendfile;
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
-import dev.almadia.broker.config.FairShares;
+import dev.almadia.broker.config.ReaderMemory;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -39,19 +39,16 @@ final class FetchSession {
 
   private record Told(long logStartOffset, long stableEnd, long highWatermark) {}
 
-  private final FairShares memory;
-  private final String principal;
+  private final ReaderMemory memory;
 
   private Map<Key, Wanted> partitions = new LinkedHashMap<>();
   private Map<Key, Told> told = new HashMap<>();
-  private int heldPartitions;
   private int id;
   private int nextEpoch;
   private boolean usesTopicIds;
 
-  FetchSession(FairShares memory, String principal) {
+  FetchSession(ReaderMemory memory) {
     this.memory = memory;
-    this.principal = principal;
   }
 
   /** The id for the response; 0 without a session. */
@@ -108,13 +105,9 @@ final class FetchSession {
       }
     }
     Map<Key, Wanted> all = partitions;
-    long moreBytes = (long) (all.size() - heldPartitions) * PARTITION_BYTES;
     // Clients work without a session, so it takes only what its principal can spare.
-    if (!isKept || all.isEmpty() || (moreBytes > 0 && 2 * moreBytes > memory.spare(principal))) {
+    if (!isKept || all.isEmpty() || !memory.trySetFromSpare((long) all.size() * PARTITION_BYTES)) {
       close();
-    } else {
-      memory.add(principal, moreBytes);
-      heldPartitions = all.size();
     }
     return all;
   }
@@ -139,8 +132,8 @@ final class FetchSession {
   }
 
   synchronized void close() {
-    memory.release(principal, (long) heldPartitions * PARTITION_BYTES);
-    heldPartitions = 0;
+    // A full request goes on to use this object, so its holding stays open.
+    boolean unused = memory.trySetFromSpare(0);
     id = FetchMetadata.INVALID_SESSION_ID;
     partitions = new LinkedHashMap<>();
     told = new HashMap<>();

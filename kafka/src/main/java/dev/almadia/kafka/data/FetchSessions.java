@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
-import dev.almadia.broker.config.FairShares;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.kafka.api.RequestContext;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,9 +24,9 @@ final class FetchSessions {
   }
 
   private final Map<Integer, Opened> byId = new ConcurrentHashMap<>();
-  private final FairShares memory;
+  private final MemoryBounds memory;
 
-  FetchSessions(FairShares memory) {
+  FetchSessions(MemoryBounds memory) {
     this.memory = memory;
   }
 
@@ -42,7 +42,7 @@ final class FetchSessions {
       }
       evict(named);
     }
-    return new FetchSession(memory, context.caller().principal());
+    return new FetchSession(memory.openReader(context.caller().principal()));
   }
 
   /** Gives a new session the first free id from this positive one on. */

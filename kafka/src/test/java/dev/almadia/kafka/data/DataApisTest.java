@@ -12,7 +12,9 @@ import static dev.almadia.kafka.data.TestTopic.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.almadia.broker.config.FairShares;
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
 import dev.almadia.v1.ConsumerServiceGrpc;
@@ -377,16 +379,19 @@ class DataApisTest {
 
   @Test
   void sessionsShareALimitOfPartitions() {
-    FairShares room = new FairShares(2 * 3 * FetchSession.PARTITION_BYTES);
-    FetchSession first = new FetchSession(room, "ann");
-    FetchSession second = new FetchSession(room, "ann");
+    Map<String, Long> limits =
+        Map.of(Bound.CALLS.setting().key(), 2L * 3 * FetchSession.PARTITION_BYTES);
+    MemoryBounds memory =
+        new MemoryBounds(1, new BrokerConfig.Memory(0, 0, 0, 0, 0, 1, 2L << 30, limits));
+    FetchSession first = new FetchSession(memory.openReader("ann"));
+    FetchSession second = new FetchSession(memory.openReader("ann"));
     FetchRequestData request = topic.fetch(1, 0, 0).setSessionEpoch(0);
     first.update(request, (short) 18, () -> 7);
 
     assertThat(second.update(request, (short) 18, () -> 8)).hasSize(2);
     assertThat(List.of(first.id(), second.id())).containsExactly(7, 0);
     first.close();
-    assertThat(room.used()).isZero();
+    assertThat(memory.usedBytes(Bound.CALLS)).isZero();
   }
 
   @Test

@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.read;
 import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.config.ReaderMemory;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -29,8 +30,7 @@ public final class StreamMemory {
   private final MemoryBounds memory;
   private final FairShares shares;
   private final String principal;
-  private final FairShares.Holding partitions;
-  private final FairShares.Holding borrowed;
+  private final ReaderMemory partitions;
   private final FairShares.Holding records;
 
   private int partitionCount;
@@ -45,14 +45,12 @@ public final class StreamMemory {
     this.memory = memory;
     shares = memory.of(Bound.RESPONSES);
     principal = call.caller().principal();
-    partitions = memory.of(Bound.CALLS).open(principal);
-    borrowed = memory.lentToCalls().open(principal);
+    partitions = memory.openReader(principal);
     records = shares.open(principal);
     call.context()
         .addListener(
             ended -> {
               partitions.close();
-              borrowed.close();
               records.close();
             },
             Runnable::run);
@@ -60,23 +58,11 @@ public final class StreamMemory {
 
   /** Counts the stream's partitions, or refuses more of them. */
   public Decision<Ok> countPartitions(int count) {
-    if (count != partitionCount && !tryCount((long) count * PARTITION_BYTES)) {
+    if (count != partitionCount && !partitions.trySet((long) count * PARTITION_BYTES)) {
       return Decision.refuse(memory.throttled(Bound.CALLS, principal));
     }
     partitionCount = count;
     return Decision.ok();
-  }
-
-  /** Beyond half of the memory for calls, a principal's partitions borrow from stored state. */
-  private boolean tryCount(long bytes) {
-    long more = bytes - partitions.amount() - borrowed.amount();
-    if (more <= 0) {
-      borrowed.set(Math.max(0, borrowed.amount() + more));
-      partitions.set(bytes - borrowed.amount());
-      return true;
-    }
-    return (memory.of(Bound.CALLS).spare(principal) < 2 * more && borrowed.tryGrow(more))
-        || partitions.tryGrow(more);
   }
 
   /** The size of the buffer for {@link ReadTurns}. */
