@@ -197,12 +197,14 @@ public final class CoordinatorCapacities {
     }
 
     @Override
-    public boolean isShort(Growth growth) {
-      return checkTransactions(
-                  growth.owner(), memory.of(Bound.TRANSACTIONS).heldBy(growth.owner()) + 1)
-              .isRefused()
-          || growth.amounts().entrySet().stream()
-              .anyMatch(one -> check(growth, one.getKey(), one.getValue()).isRefused());
+    public boolean fits(Growth growth) {
+      return growth.amounts().entrySet().stream()
+          .noneMatch(one -> check(growth, one.getKey(), one.getValue()).isRefused());
+    }
+
+    @Override
+    public boolean isShort(String owner) {
+      return checkTransactions(owner, memory.of(Bound.TRANSACTIONS).heldBy(owner) + 1).isRefused();
     }
 
     private Decision<Ok> check(Growth growth, Resource resource, long amount) {

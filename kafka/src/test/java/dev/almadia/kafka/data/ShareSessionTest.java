@@ -4,8 +4,12 @@ package dev.almadia.kafka.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.almadia.broker.config.Bound;
+import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.FairShares;
+import dev.almadia.broker.config.MemoryBounds;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -61,6 +65,24 @@ class ShareSessionTest {
       topic.partitions().add(new ShareFetchRequestData.FetchPartition().setPartitionIndex(number));
       assertThat(session.update(session.opening(), request)).isEqualTo(number < 100);
     }
+  }
+
+  @Test
+  void aHeapOfOneGibHoldsTheStatedPartitionsAndLeases() {
+    var heap = new BrokerConfig.Memory(0, 0, 0, 0, 0, 1, 1L << 30, Map.of());
+    ShareSession full =
+        new ShareSessions(new MemoryBounds(1, heap).of(Bound.CALLS), nowNanos::get)
+            .open(key, opener)
+            .session();
+    var request = new ShareFetchRequestData();
+    var topic = new ShareFetchRequestData.FetchTopic();
+    request.topics().add(topic);
+    for (int number = 0; number < 20_000; number++) {
+      topic.partitions().add(new ShareFetchRequestData.FetchPartition().setPartitionIndex(number));
+    }
+
+    assertThat(full.update(full.opening(), request)).isTrue();
+    assertThat(full.roomForLeases()).isEqualTo(20_000);
   }
 
   @Test

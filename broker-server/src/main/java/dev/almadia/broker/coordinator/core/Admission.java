@@ -141,17 +141,22 @@ public final class Admission {
     return request.hasInit() && replacesIds ? admitNewId(table.ids(), name, none) : Decision.ok();
   }
 
-  /** When room is short, a new id replaces idle ones. It needs free room only if all are busy. */
+  /**
+   * A new id replaces abandoned ones when room is short, and any idle ones when there is none. It
+   * needs free room only if all are busy.
+   */
   private Decision<Ok> admitNewId(TransactionalIds ids, String name, Growth none) {
     Growth growth =
         none.and(Resource.IDS, 1)
             .and(Resource.ID_NAME_BYTES, TransactionalIds.bytesOf(name))
             .and(Resource.TRANSACTION_BYTES, ReplaceableIds.heapBytesOf(name));
-    if (ids.fits(name) && !(ids.isAboveFloor() && capacity.isShort(growth))) {
+    long nowMs = entry.getKafkaTransaction().getTimeMs();
+    boolean wantsRoom =
+        !capacity.fits(growth) || (capacity.isShort(none.owner()) && ids.isNextAbandoned(nowMs));
+    if (ids.fits(name) && !(ids.isAboveFloor() && wantsRoom)) {
       return Decision.ok();
     }
-    List<String> replaced =
-        ids.claimFor(name, none.owner(), entry.getKafkaTransaction().getTimeMs());
+    List<String> replaced = ids.claimFor(name, none.owner(), nowMs);
     entry.addAllReplacedIds(replaced);
     reservations.add(() -> ids.release(replaced));
     return replaced.isEmpty() ? reserve(growth) : Decision.ok();
@@ -164,7 +169,8 @@ public final class Admission {
 
   /** Before the feature, nothing could make room, so only the frozen limits apply. */
   private Decision<Ok> evictOrReserve(Growth growth, Supplier<List<?>> idle) {
-    entry.setEvicts(hasOwners && capacity.isShort(growth) && !idle.get().isEmpty());
+    boolean isShort = capacity.isShort(growth.owner()) || !capacity.fits(growth);
+    entry.setEvicts(hasOwners && isShort && !idle.get().isEmpty());
     return !hasOwners || entry.getEvicts() ? Decision.ok() : reserve(growth);
   }
 

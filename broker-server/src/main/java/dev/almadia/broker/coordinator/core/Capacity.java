@@ -67,11 +67,12 @@ public interface Capacity {
     return Decision.accept(() -> {});
   }
 
-  /**
-   * Whether the growth does not fit, or its owner has half of the memory for transactions that it
-   * can get.
-   */
-  default boolean isShort(Growth growth) {
+  default boolean fits(Growth growth) {
+    return true;
+  }
+
+  /** Whether the owner has half of the memory for transactions that it can get. */
+  default boolean isShort(String owner) {
     return false;
   }
 }

@@ -3,7 +3,6 @@ package dev.almadia.broker.coordinator.core;
 
 import com.google.common.collect.Streams;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.almadia.broker.coordinator.core.Capacity.Growth;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.BrokerError;
@@ -124,7 +123,7 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
 
   /** Whether outcomes should go from their deadlines on, when they count for nobody. */
   public boolean isShortOfOutcomes() {
-    return capacity.isShort(Growth.of(Caller.NOBODY, ""));
+    return capacity.isShort(Caller.NOBODY);
   }
 
   ConsumerGroupTable table() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.core;
 
+import com.google.common.collect.Iterables;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.KafkaOutcome;
 import dev.almadia.internal.v1.TransactionalIdRecord;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Orders the transactional ids of a coordinator for replacement. The largest owner's ids come
@@ -90,6 +92,11 @@ final class ReplaceableIds {
   private static void unlist(Owner owner, String name) {
     owner.casual.remove(name);
     owner.regular.remove(name);
+  }
+
+  /** The largest owner's longest idle id with at most one transaction. */
+  @Nullable String firstCasual() {
+    return largestFirst.isEmpty() ? null : Iterables.getFirst(largestFirst.first().casual, null);
   }
 
   /**

@@ -120,10 +120,17 @@ final class TransactionalIds {
   /** The leader chooses idle ids that make room for a new one, and later releases them. */
   List<String> claimFor(String name, String owner, long nowMs) {
     return replaceable.claim(
-        bytesOf(name),
-        owner,
-        other -> !isIdle(other),
-        other -> nowMs - Objects.requireNonNull(find(other)).getUsedMs());
+        bytesOf(name), owner, other -> !isIdle(other), other -> idleMs(other, nowMs));
+  }
+
+  /** Whether the next id to be replaced has had at most one transaction, and that long ago. */
+  boolean isNextAbandoned(long nowMs) {
+    String next = replaceable.firstCasual();
+    return next != null && idleMs(next, nowMs) >= FrozenLimits.CASUAL_ID_IDLE_MS;
+  }
+
+  private long idleMs(String name, long nowMs) {
+    return nowMs - Objects.requireNonNull(find(name)).getUsedMs();
   }
 
   void release(List<String> claimed) {

@@ -56,22 +56,14 @@ class AdmissionTest {
   }
 
   private void start(long bytes, byte[] checkpoint) {
-    memory =
-        new MemoryBounds(
-            1,
-            new BrokerConfig.Memory(
-                0,
-                0,
-                0,
-                0,
-                0,
-                1,
-                2L << 30,
-                Map.of(
-                    Bound.GROUPS.setting().key(),
-                    bytes,
-                    Bound.TRANSACTIONS.setting().key(),
-                    bytes)));
+    start(
+        2L << 30,
+        Map.of(Bound.GROUPS.setting().key(), bytes, Bound.TRANSACTIONS.setting().key(), bytes),
+        checkpoint);
+  }
+
+  private void start(long heapBytes, Map<String, Long> settings, byte[] checkpoint) {
+    memory = new MemoryBounds(1, new BrokerConfig.Memory(0, 0, 0, 0, 0, 1, heapBytes, settings));
     capacities = new CoordinatorCapacities(memory);
     machine = new CoordinatorMachine(new ToyCoordinator(), capacities.open(1));
     machine.restore(checkpoint);
@@ -192,7 +184,7 @@ class AdmissionTest {
     assertThat(passes("shop", init("shop")) && passes("ads", init("open"))).isTrue();
     assertThat(passes("ads", add("open", 3))).isTrue();
 
-    assertThat(IntStream.range(0, 5_000)).allMatch(n -> passes("ads", init(idOf(n))));
+    startIdsOneASecond(5_000);
     List<String> before = ids();
     assertThat(before)
         .startsWith("shop", "open")
@@ -203,6 +195,24 @@ class AdmissionTest {
     memory.of(Bound.TRANSACTIONS).add("topic orders", 1 << 20);
     assertThat(passes("shop", init("shop-2"))).isTrue();
     assertThat(ids()).contains("shop", "open", "shop-2").doesNotContain(before.get(2));
+  }
+
+  @Test
+  void idsThatMayBeInUseStayUntilANewOneDoesNotFit() {
+    assertThat(IntStream.range(0, 1_800)).allMatch(n -> passes("ads", init(idOf(n))));
+    assertThat(ids()).hasSize(1_800);
+
+    assertThat(IntStream.range(1_800, 5_000)).allMatch(n -> passes("ads", init(idOf(n))));
+
+    assertThat(ids()).endsWith(idOf(4_999)).hasSizeBetween(1_800, 2_500);
+    assertThat(passes("ads", add(idOf(4_999), 3))).isTrue();
+  }
+
+  private void startIdsOneASecond(int count) {
+    for (int n = 0; n < count; n++) {
+      nowMs += 1_000;
+      assertThat(passes("ads", init(idOf(n)))).isTrue();
+    }
   }
 
   @Test
@@ -241,7 +251,7 @@ class AdmissionTest {
 
   @Test
   void pendingIdsReplaceDifferentOnesAndSpareOneThatBecameBusy() {
-    assertThat(IntStream.range(0, 2_000)).allMatch(n -> passes("ads", init(idOf(n))));
+    startIdsOneASecond(2_000);
     List<String> before = ids();
     Admission failed = machine.admit(init(idOf(2_000)).setOwner("ads").build(), level);
     failed.end();
@@ -337,6 +347,24 @@ class AdmissionTest {
     }
 
     assertThat(usages()).allMatch(usage -> usage.used() == 0);
+  }
+
+  @Test
+  void aHeapOfOneGibHoldsTheStatedCommittedBatches() {
+    start(1L << 30, Map.of(), new byte[0]);
+
+    int commits =
+        fill(
+            n -> {
+              GroupCommand.Builder command = decide(n);
+              var part = command.getCommitTransactionBuilder().addPartsBuilder().setParticipant(7);
+              for (int batch = 0; batch < 100; batch++) {
+                part.addRangesBuilder().setTerm(1).setIndex(100L * n + batch).setRecordCount(1);
+              }
+              return passes("", command);
+            });
+
+    assertThat(100 * commits).isEqualTo(50_000);
   }
 
   @Test
