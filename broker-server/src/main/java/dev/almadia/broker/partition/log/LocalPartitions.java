@@ -23,10 +23,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The replicas of partitions on this broker, and what they share. Any thread. */
 public final class LocalPartitions {
+  /** The names of a partition's two limits in health. */
+  static final String NAMES = "named producers of a partition";
+
+  static final String RECORD_IDS = "record ids of a partition";
+
   private static final long UNFINISHED_BYTES_MAX = 16 << 20;
 
   /**
@@ -73,9 +79,15 @@ public final class LocalPartitions {
     broker
         .memory()
         .watch(
-            "named producers of a partition",
+            NAMES,
             "delete idle names with 'almadia producers prune', or raise max-producers-per-partition",
             this::mostNames);
+    broker
+        .memory()
+        .watch(
+            RECORD_IDS,
+            "shorten the topic's dedup.window, or raise max-record-ids-per-partition",
+            this::mostRecordIds);
     arrays = new ArrayPool(CacheSize.READ_ARRAYS.bytes(broker.memory()));
     broker.memory().countCache(arrays::freeBytes);
     meters = new ProduceMeters(broker.meters());
@@ -169,14 +181,22 @@ public final class LocalPartitions {
   }
 
   private FairShares.Usage mostNames() {
+    return fullest(limits.producersMax(), open.values().stream().map(one -> one.memory().names()));
+  }
+
+  /** An idle partition keeps expired ids, so only a refusal shows that the limit matters. */
+  private FairShares.Usage mostRecordIds() {
+    return fullest(
+        limits.recordIdsMax(),
+        broker.memory().refusals().has(RECORD_IDS)
+            ? open.values().stream().map(one -> one.memory().shareOf(one.machine.recordIdCount()))
+            : Stream.empty());
+  }
+
+  private static FairShares.Usage fullest(long limit, Stream<FairShares.Share> partitions) {
     List<FairShares.Share> most =
-        open.values().stream()
-            .map(partition -> partition.memory().names())
-            .max(Comparator.comparingLong(FairShares.Share::held))
-            .stream()
-            .toList();
-    return new FairShares.Usage(
-        limits.producersMax(), most.isEmpty() ? 0 : most.get(0).held(), most);
+        partitions.max(Comparator.comparingLong(FairShares.Share::held)).stream().toList();
+    return new FairShares.Usage(limit, most.isEmpty() ? 0 : most.get(0).held(), most);
   }
 
   private long sum(ToLongFunction<PartitionMachine> count) {

@@ -193,11 +193,14 @@ public final class PartitionMemory {
     return Decision.refuse(error.with("setting", bound.setting().key()));
   }
 
-  /** Lets the log warn if an error comes from a partition's count of names or record ids. */
+  /**
+   * Lets the log and health warn if an error comes from a partition's count of names or record ids.
+   */
   void noteLimit(BrokerError error) {
-    if (error.reason() == ErrorReason.ERROR_REASON_PRODUCER_LIMIT
-        || error.reason() == ErrorReason.ERROR_REASON_RECORD_ID_LIMIT) {
-      broker.memory().refusals().note(error.reason().name(), error.message());
+    if (error.reason() == ErrorReason.ERROR_REASON_PRODUCER_LIMIT) {
+      broker.memory().refusals().note(LocalPartitions.NAMES, error.message());
+    } else if (error.reason() == ErrorReason.ERROR_REASON_RECORD_ID_LIMIT) {
+      broker.memory().refusals().note(LocalPartitions.RECORD_IDS, error.message());
     }
   }
 
@@ -249,7 +252,12 @@ public final class PartitionMemory {
 
   /** The number of named producers. Any thread. */
   FairShares.Share names() {
-    return new FairShares.Share(producers.topic(), namedCount);
+    return shareOf(namedCount);
+  }
+
+  /** A count of this partition, as health shows it. Any thread. */
+  FairShares.Share shareOf(int count) {
+    return new FairShares.Share(producers.topic(), count);
   }
 
   /** Any thread. */

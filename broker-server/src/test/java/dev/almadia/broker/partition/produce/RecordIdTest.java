@@ -14,10 +14,12 @@ import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.codec.Codecs;
+import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.CompressedRecords;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.ErrorReason;
+import dev.almadia.v1.GetClusterHealthRequest;
 import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceRequest;
@@ -452,6 +454,11 @@ class RecordIdTest {
           .containsEntry("setting", "max-record-ids-per-partition")
           .containsEntry("window_ms", String.valueOf(HOUR_MS))
           .containsKey("oldest_ms");
+      assertThat(
+              ClusterServiceGrpc.newBlockingStub(cluster.channel(1))
+                  .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
+                  .toString())
+          .contains("3 record ids of a partition", "requests were refused", "dedup.window");
       assertOne(produce(cluster, 1, request("ids", "-y")), APPLIED, 3, 1);
       assertThat(each(produce(cluster, 1, request("ids", "c", "a")), 2))
           .containsExactly("4 new", "0 known");
