@@ -246,6 +246,7 @@ final class ActiveCoordinator {
     if (request.getGroupsCount() == 0) {
       return answer
           .addAllGroups(KafkaDescriptions.summaries(machine, kafka(machine), request, image))
+          .setGroupCount(machine.groupCount())
           .setTruncated(KafkaDescriptions.isTruncated(request, answer.getGroupsCount()))
           .build();
     }

@@ -116,7 +116,7 @@ final class LagWatch {
   private void publish(Round round, boolean isFull) {
     if (isFull) {
       latest = load.recordLags(round.byGroup);
-      broker.measurements().groupLag().replace(round.byTopic);
+      broker.measurements().groupLag().replace(round.byTopic, round.unmeasuredGroups);
     } else {
       latest = round.byGroup;
     }
@@ -142,6 +142,7 @@ final class LagWatch {
   private final class Round {
     private final Map<String, LagSummary> byGroup;
     private final List<GroupLagMeters.Lag> byTopic = new ArrayList<>();
+    private int unmeasuredGroups;
 
     Round(Map<String, LagSummary> known) {
       byGroup = new HashMap<>(known);
@@ -156,13 +157,15 @@ final class LagWatch {
       return coordinators
           .read(all.toBuilder().setRecentAtMs(broker.wallMillis()).build())
           .thenCompose(
-              listing ->
-                  inTurn(
-                      batches(listing),
-                      names ->
-                          coordinators
-                              .read(all.toBuilder().addAllGroups(names).build())
-                              .thenComposeAsync(this::measureBatch, broker.timers())));
+              listing -> {
+                unmeasuredGroups += Math.max(0, listing.getGroupCount() - listing.getGroupsCount());
+                return inTurn(
+                    batches(listing),
+                    names ->
+                        coordinators
+                            .read(all.toBuilder().addAllGroups(names).build())
+                            .thenComposeAsync(this::measureBatch, broker.timers()));
+              });
     }
 
     private List<List<String>> batches(ReadGroupsResponse listing) {

@@ -43,10 +43,13 @@ public final class GroupLagMeters {
     this.images = images;
   }
 
-  /** Replaces all series. Each pair of group and topic may occur once. */
-  public void replace(List<Lag> lags) {
+  /**
+   * Replaces all series. Each pair of group and topic may occur once. A group that was not measured
+   * counts as one omitted pair.
+   */
+  public void replace(List<Lag> lags, int unmeasuredGroups) {
     List<Lag> kept = lags.stream().sorted(ORDER).limit(SERVED_MAX).toList();
-    served = new Served(kept, lags.size() - kept.size());
+    served = new Served(kept, lags.size() - kept.size() + unmeasuredGroups);
   }
 
   void writeTo(Exposition page) {

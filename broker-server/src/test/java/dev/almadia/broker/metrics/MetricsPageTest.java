@@ -92,7 +92,7 @@ class MetricsPageTest {
   void seriesEndWithTheirTopicEvenIfACallOutlivesIt() {
     TopicImage orders = create("orders");
     traffic.written(orders, 2, 20);
-    measurements.groupLag().replace(List.of(new Lag("billing", "orders", 2, 1, 0)));
+    measurements.groupLag().replace(List.of(new Lag("billing", "orders", 2, 1, 0)), 0);
 
     topics.clear();
     traffic.removeDeletedTopics();
@@ -139,19 +139,19 @@ class MetricsPageTest {
     }
     lags.add(new Lag("late", "orders", 1, 400.5, 0));
 
-    measurements.groupLag().replace(lags);
+    measurements.groupLag().replace(lags, 7);
 
     assertThat(lines("almadia_group_lag_seconds"))
         .hasSize(GroupLagMeters.SERVED_MAX)
         .contains("almadia_group_lag_seconds{group=\"late\",topic=\"orders\"} 400.5");
-    assertThat(lines("almadia_")).contains("almadia_group_lags_omitted 1");
+    assertThat(lines("almadia_")).contains("almadia_group_lags_omitted 8");
   }
 
   @Test
   void labelValuesAreEscaped() {
     create("t");
 
-    measurements.groupLag().replace(List.of(new Lag("a\"\\\n", "t", 3, 0, 0)));
+    measurements.groupLag().replace(List.of(new Lag("a\"\\\n", "t", 3, 0, 0)), 0);
 
     assertThat(lines("almadia_group_lag_records"))
         .containsExactly("almadia_group_lag_records{group=\"a\\\"\\\\\\n\",topic=\"t\"} 3");
@@ -184,7 +184,7 @@ class MetricsPageTest {
     lags.add(new Lag("stuck", "orders", 1, 400, 0));
     lags.add(new Lag("crashed", "orders", 1, 400, 400));
 
-    measurements.groupLag().replace(lags);
+    measurements.groupLag().replace(lags, 0);
 
     assertThat(lines("almadia_group_lag_seconds"))
         .anyMatch(line -> line.contains("stuck"))
