@@ -28,8 +28,14 @@ record GoneCluster(ObjectStore store, ObjectKeys keys) {
   private static final int FIRST_TIME_POSITION = 24;
 
   static GoneCluster write(ObjectStore store, String name, long retentionMs) {
+    return write(store, name, retentionMs, Catalog.newBuilder());
+  }
+
+  /** Adds the topic to a catalog that has other content. */
+  static GoneCluster write(
+      ObjectStore store, String name, long retentionMs, Catalog.Builder catalog) {
     GoneCluster gone = new GoneCluster(store, new ObjectKeys(name));
-    Catalog.Builder catalog = Catalog.newBuilder().setTimeMs(1);
+    catalog.setTimeMs(1);
     catalog
         .addTopicsBuilder()
         .addGroupIds(GROUP)

@@ -5,14 +5,20 @@ import static dev.almadia.cli.testing.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.MoreFiles;
+import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.tier.Documents;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.RealCluster;
+import dev.almadia.internal.v1.Catalog;
+import dev.almadia.internal.v1.CatalogGroup;
 import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.StoreAddress;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.zip.DeflaterOutputStream;
 import org.assertj.core.util.Files;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -140,6 +146,28 @@ class TieringCommandsTest {
     OBJECTS.delete(gone.keys().folder(GoneCluster.GROUP) + "1-2-0.segment");
     assertPartlyDone(run("topics create holed --restore-from bare/@7"), "lacks offsets 3 to 5");
     assertThat(read("holed", "start:end")).isEqualTo("0,1,2,6,7,8,");
+  }
+
+  @Test
+  void groupsGoOnAtTheirOffsetsWhetherTheCatalogCompressedThemOrNot() throws IOException {
+    ByteString.Output part = ByteString.newOutput();
+    try (OutputStream out = new DeflaterOutputStream(part)) {
+      Catalog.newBuilder().addGroups(savedGroup("compressed", 4)).build().writeTo(out);
+    }
+    Catalog.Builder catalog = Catalog.newBuilder().addGroups(savedGroup("plain", 7));
+    catalog.addPackedGroupsBuilder().setCount(1).setContent(part.toByteString());
+    GoneCluster.write(OBJECTS, "aged", -1, catalog);
+
+    out("cluster restore --from aged");
+
+    assertThat(out("consume aged -g compressed -n 2 -f %v,")).isEqualTo("4,5,");
+    assertThat(out("consume aged -g plain -n 2 -f %v,")).isEqualTo("7,8,");
+  }
+
+  private static CatalogGroup savedGroup(String name, long offset) {
+    CatalogGroup.Builder group = CatalogGroup.newBuilder().setGroup(name);
+    group.addOffsetsBuilder().setOffset(offset).getSourceBuilder().setTopic("aged").setTopicId(1);
+    return group.build();
   }
 
   @Test
