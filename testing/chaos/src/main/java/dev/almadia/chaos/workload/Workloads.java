@@ -6,6 +6,7 @@ import dev.almadia.simulation.workload.Consumers;
 import dev.almadia.simulation.workload.Resenders;
 import dev.almadia.simulation.workload.WorkloadOptions;
 import dev.almadia.simulation.workload.WorkloadOptions.Clients;
+import dev.almadia.simulation.workload.produce.PrunedProducersWorkload;
 import dev.almadia.simulation.workload.queue.QueueOptions;
 import dev.almadia.simulation.workload.schema.SchemaWorkload;
 import dev.almadia.simulation.workload.transaction.TransactionOptions;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The table of all workloads. {@link SteadyWorkload} always runs in addition and provides the
@@ -43,9 +45,10 @@ public final class Workloads {
               options -> {}),
           simulated(
               "idempotent",
-              "idempotent producers that resend and are fenced",
+              "idempotent producers that resend and are fenced, and names that are pruned",
               new Clients(1, 0, 1, 1, 1),
-              options -> options.resenders = new Resenders(4, 0)),
+              options -> options.resenders = new Resenders(4, 0),
+              PrunedProducersWorkload::start),
           simulated(
               "record-ids",
               "resent records that are deduplicated by record id",
@@ -141,6 +144,15 @@ public final class Workloads {
 
   private static Kind simulated(
       String name, String text, Clients clients, Consumer<WorkloadOptions> changes) {
+    return simulated(name, text, clients, changes, null);
+  }
+
+  private static Kind simulated(
+      String name,
+      String text,
+      Clients clients,
+      Consumer<WorkloadOptions> changes,
+      dev.almadia.simulation.workload.Workload.@Nullable Kind moreClients) {
     return new Kind(
         name,
         text,
@@ -148,7 +160,7 @@ public final class Workloads {
         context -> {
           WorkloadOptions options = options(2, clients, context.ratePerSecond());
           changes.accept(options);
-          return new ClientWorkload(name, context, options, null, Minimums::writesAndReads);
+          return new ClientWorkload(name, context, options, moreClients, Minimums::writesAndReads);
         });
   }
 

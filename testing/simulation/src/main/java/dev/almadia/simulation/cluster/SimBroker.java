@@ -81,6 +81,7 @@ public final class SimBroker implements BrokerWatch {
   private Deployment deployment;
   private int lives;
   private Map<String, Long> bounds = Map.of();
+  private long groupExpiryMillis;
   private int featureLevel = FeatureLevels.NEWEST;
   private long resumedNanos;
   private @Nullable Life life;
@@ -341,7 +342,8 @@ public final class SimBroker implements BrokerWatch {
             0,
             0,
             SEGMENT_BYTES_PER_SECOND,
-            0),
+            0,
+            groupExpiryMillis),
         world.options().secure() ? SimCertificates.CONFIG : SecurityConfig.NONE,
         List.of(),
         world.bucket().config(),
@@ -469,6 +471,11 @@ public final class SimBroker implements BrokerWatch {
   /** Gives it a bound from its next start on. */
   public void limitMemory(Bound bound, long bytes) {
     bounds = Map.of(bound.setting().key(), bytes);
+  }
+
+  /** Lets idle groups expire from its next start on. */
+  public void expireGroupsAfter(long millis) {
+    groupExpiryMillis = millis;
   }
 
   /** It registers with an older feature level, so a cluster of such brokers stays there. */

@@ -10,8 +10,10 @@ import dev.almadia.simulation.workload.Resenders;
 import dev.almadia.simulation.workload.access.AccessWorkload;
 import dev.almadia.simulation.workload.admin.IdleWorkload;
 import dev.almadia.simulation.workload.admin.NewNamesWorkload;
+import dev.almadia.simulation.workload.group.ExpiringGroupsWorkload;
 import dev.almadia.simulation.workload.group.FullGroupsWorkload;
 import dev.almadia.simulation.workload.produce.GrowthWorkload;
+import dev.almadia.simulation.workload.produce.PrunedProducersWorkload;
 import dev.almadia.simulation.workload.race.RaceWorkload;
 import dev.almadia.simulation.workload.recovery.LostDiskWorkload;
 import java.util.List;
@@ -232,6 +234,11 @@ public final class Scenarios {
                   MIX)
               .withTrims()
               .withWorkload(FullGroupsWorkload::start)
+              .withVariants(Scenarios::shortAndHealed),
+          Scenario.of("idle-names", "idle groups expire, and producer names are pruned", MIX)
+              .withTrims()
+              .withWorkload(ExpiringGroupsWorkload::start)
+              .withWorkload(PrunedProducersWorkload::start)
               .withVariants(Scenarios::shortAndHealed),
           Scenario.of(
                   "coordinators",
