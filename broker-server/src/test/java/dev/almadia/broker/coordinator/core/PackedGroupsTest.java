@@ -13,6 +13,8 @@ import dev.almadia.internal.v1.PartitionRecord;
 import dev.almadia.internal.v1.ReadGroupsRequest;
 import dev.almadia.internal.v1.RemoveGroupMember;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -22,11 +24,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Isolated("measures the live heap")
 class PackedGroupsTest {
   private static final long NOW_MS = 1_800_000_000_000L;
 
@@ -166,11 +166,35 @@ class PackedGroupsTest {
         .isGreaterThan(table.bytes() - GroupUsage.FREE_CHECKPOINT_BYTES);
   }
 
-  /** Five years of 50 groups a day are 91,250. A fifth of them shows what each takes. */
+  /** The measurement has a JVM of its own, because other tests leave threads that use the heap. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("integration")
-  void anIdleGroupWith32OffsetsTakesAndCountsAbout600Bytes(boolean hadMember) {
+  void anIdleGroupWith32OffsetsTakesAndCountsAbout600Bytes(boolean hadMember) throws Exception {
+    Process measurement =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                // By default, a full collection leaves some garbage in place.
+                "-XX:MarkSweepDeadRatio=0",
+                "-Xmx256m",
+                "-cp",
+                System.getProperty("java.class.path"),
+                PackedGroupsTest.class.getName(),
+                String.valueOf(hadMember))
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(measurement.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+    assertThat(measurement.waitFor()).as(output).isZero();
+  }
+
+  public static void main(String[] arguments) {
+    new PackedGroupsTest().measureIdleGroups(Boolean.parseBoolean(arguments[0]));
+  }
+
+  /** Five years of 50 groups a day are 91,250. A fifth of them shows what each takes. */
+  private void measureIdleGroups(boolean hadMember) {
     int groups = 18_000;
     List<ConsumerGroupTable> tables = new ArrayList<>();
     addGroup(new ConsumerGroupTable(), hadMember);
