@@ -239,7 +239,9 @@ public final class Scenarios {
               .withTrims()
               .withWorkload(ExpiringGroupsWorkload::start)
               .withWorkload(PrunedProducersWorkload::start)
-              .withVariants(Scenarios::shortAndHealed),
+              .lasting(30_000)
+              .with(ClusterHints.sizes(3, 3, 5))
+              .with(Ending.HEAL_ALL),
           Scenario.of(
                   "coordinators",
                   "consumer groups lose touch with their coordinators, which may be deposed",

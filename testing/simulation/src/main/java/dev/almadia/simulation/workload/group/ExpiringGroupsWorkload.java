@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExpiringGroupsWorkload implements Workload {
   private static final String TOPIC = "expiring-groups";
-  private static final long EXPIRY_MILLIS = 8_000;
+  private static final long EXPIRY_MILLIS = 4_000;
 
   /** The clocks of clients and brokers differ by a few percent. */
   private static final long KEPT_MILLIS = EXPIRY_MILLIS * 8 / 10;
 
-  private static final int GROUPS = 40;
+  private static final int GROUPS = 25;
   private static final long CALL_MILLIS = 2_000;
   private static final long WAIT_MILLIS_MAX = 600_000;
 
@@ -83,7 +83,7 @@ public final class ExpiringGroupsWorkload implements Workload {
           created -> {},
           problem -> {});
     } else if (caller.random().chance(0.2)) {
-      // So each group commits about every 12 s.
+      // So each group commits about every 7 s, which is when it would expire.
       commit(caller.random().pick(groups));
     } else {
       read(caller.random().pick(groups));
