@@ -267,16 +267,21 @@ def schema_versions(broker: Broker, count: int) -> None:
 
 
 def waiting_calls(broker: Broker, count: int) -> None:
-    """All wait for one record. A call behind them shows that the broker has read a connection's fetches."""
-    broker.ready_topic(1)
+    """Each 500 wait for one partition's record, because `read-queue-max` limits the reads that wake at once.
+
+    A call behind them shows that the broker has read a connection's fetches.
+    """
+    broker.ready_topic(math.ceil(count / 500))
     waiting = []
-    for step in broker.steps(count, 500, "calls"):
-        calls = broker.calls()
-        waiting += [(calls, calls.start(FETCH, field(1, TOPIC) + field(3, field(1, 0)) + field(6, 30_000))) for _ in range(count)[step]]
+    for partition, step in enumerate(broker.steps(count, 500, "calls")):
+        calls, request = broker.calls(), field(1, TOPIC) + field(2, partition) + field(3, field(1, 0)) + field(6, 30_000)
+        waiting.append((calls, [calls.start(FETCH, request) for _ in range(count)[step]]))
         calls.call_all("TopicService/GetTopic", [field(1, TOPIC)])
     print(f"    while they wait: {describe_bounds(broker.cluster)}")
-    broker.call(PRODUCE, topic=TOPIC, batch=batch_of([VALUE.decode()]))
-    served = sum(VALUE in calls.finish(stream) for calls, stream in waiting)
+    served = 0
+    for partition, (calls, streams) in enumerate(waiting):
+        broker.call(PRODUCE, topic=TOPIC, partition=partition, batch=batch_of([VALUE.decode()]))
+        served += sum(VALUE in calls.finish(stream) for stream in streams)
     demand(served == count, f"only {served:,} calls got the record; the others' 30 s may have passed before it")
 
 

@@ -38,11 +38,12 @@ public final class Errors {
         .retryAfter(RETRY_AFTER_MS);
   }
 
-  /** A queue or buffer is full. */
+  /** A queue or buffer is full. The limit is 0 if the caller does not know it. */
   public static BrokerError throttled(String resource, long limit) {
+    String named = limit > 0 ? " (limit " + limit + ")" : "";
     return BrokerError.of(
             ErrorReason.ERROR_REASON_THROTTLED,
-            "The broker's " + resource + " is full (limit " + limit + "); retry after a pause",
+            "The broker's " + resource + " is full" + named + "; retry after a pause",
             "resource",
             resource,
             "limit",
