@@ -185,13 +185,14 @@ def record_ids(broker: Broker, count: int) -> None:
 
 
 def stage(broker: Broker, count: int, batches_of: Callable[[int], list[bytes]]) -> None:
-    """Leaves transactions open."""
+    """Leaves transactions open. Their first batches go first, because a partition counts each batch in flight as a transaction."""
     calls = broker.calls()
     for step in broker.steps(count, 100, "transactions"):
         handles = [fields_of(answer)[1] for answer in calls.call_all(BEGIN, [field(5, 900_000) for _ in range(count)[step]])]
-        requests = [field(1, TOPIC) + records + field(8, handle)
-                    for number, handle in enumerate(handles, step.start) for records in batches_of(number)]
-        write_all(calls, requests)
+        requests = [[field(1, TOPIC) + records + field(8, handle) for records in batches_of(number)]
+                    for number, handle in enumerate(handles, step.start)]
+        write_all(calls, [first for first, *_ in requests])
+        write_all(calls, [request for _, *others in requests for request in others])
 
 
 def staged(broker: Broker, count: int) -> None:

@@ -22,7 +22,7 @@ import dev.almadia.v1.ErrorReason;
 public final class LaneLimit {
   public static final String RESOURCE = "partitions of all queues";
   public static final String REMEDY =
-      "delete unused queues, or raise " + Bound.JOBS.setting().key();
+      "delete unused queues, or raise state-memory-bytes (and job-memory-bytes, if it is set)";
 
   /** The heap of a lane with the rows that it may always have. */
   private static final int LANE_BYTES = 8_000;
@@ -30,7 +30,7 @@ public final class LaneLimit {
   private LaneLimit() {}
 
   public static long of(MemoryBounds memory, MetadataImage image) {
-    return memory.partOf(Bound.JOBS) / LANE_BYTES * Math.max(1, image.brokers().size());
+    return memory.mostForJobs() / LANE_BYTES * Math.max(1, image.brokers().size());
   }
 
   public static long lanesOf(MetadataImage image, StoredQueueGroup group) {

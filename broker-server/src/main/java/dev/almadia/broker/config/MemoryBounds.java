@@ -106,6 +106,12 @@ public final class MemoryBounds {
     return Math.min(kind.limit(settings), of(Bound.STATE).limit());
   }
 
+  /** What one principal's jobs can take of an empty pool. Like a part, it never changes. */
+  public long mostForJobs() {
+    long part = partOf(Bound.JOBS);
+    return Bound.JOBS.isSet(settings) ? part : Math.max(part, of(Bound.STATE).limit() / 2);
+  }
+
   /** Opens an empty holding. The pool lends it nothing if {@link Bound#CALLS} is set. */
   public ReaderMemory openReader(String principal) {
     return new ReaderMemory(of(Bound.CALLS), lentToCalls, principal);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.FairShares;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.config.MemoryBounds;
@@ -28,6 +31,15 @@ class LaneLimitTest {
 
     assertThat(fits(image, 500)).isTrue();
     assertThat(fits(image, 5_000)).isFalse();
+  }
+
+  @Test
+  void oneBrokerWithAHeapOfOneGibTakesTheStatedQueueGroups() {
+    // The serial collector reports less than -Xmx1g.
+    var heap = new BrokerConfig.Memory(0, 0, 0, 0, 0, 1, 900L << 20, Map.of());
+    long limit = LaneLimit.of(new MemoryBounds(1, heap), Images.brokers(1));
+
+    assertThat(FairShares.admits(limit, 9_999, 9_999, 1)).isTrue();
   }
 
   private static boolean fits(MetadataImage image, int added) {
