@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.config.BrokerConfig;
-import dev.almadia.broker.config.FairShares;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.almadia.broker.config.BrokerConfig;
+import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.Images;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.internal.v1.AddPartitions;
 import dev.almadia.internal.v1.MetadataCommand;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class LaneLimitTest {
