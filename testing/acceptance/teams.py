@@ -232,8 +232,8 @@ class Run:
 
     def check(self, rows: Sequence[Row]) -> None:
         """A team that is refused at one bound cannot replace what ends at another, so the use may be below its peak."""
-        for team in (self.heavy, self.light) if POOL in self.driven else ():
-            self.make(team, newcomers)
+        if POOL in self.driven:
+            self.make(self.light, newcomers)
         self.sample()
         used = self.memory("used")
         for bound in sorted(self.driven & self.limits.keys()):
@@ -255,6 +255,9 @@ class Run:
             with contextlib.ExitStack() as stack:
                 for row in rows:
                     stack.enter_context(self.full(row))
+                    # Later rows make the broker stop reading the heavy team's requests.
+                    if row.bound == POOL:
+                        self.make(self.heavy, newcomers)
                 self.check(rows)
                 print(f"    {self.live_heap()}; light: {p99(self.bystander.seconds[before:])}; {time.monotonic() - began:.0f} s")
             for row in rows:
