@@ -133,7 +133,7 @@ public final class AlmadiaClient implements AutoCloseable {
   /** Creates a producer for one topic. It sends nothing before the first record. */
   public Producer producer(String topic, ProducerOptions wanted) {
     Producer producer = producer(topic, wanted, tracer);
-    producers.add(producer);
+    producers.add(producer.core());
     return producer;
   }
 
@@ -218,7 +218,7 @@ public final class AlmadiaClient implements AutoCloseable {
     int partitions = partitionsOf(key.topic());
     // The transaction traces its records, whose futures never complete.
     Producer producer = producer(key.topic(), key.options(), SafeTracer.NONE);
-    producer.setPartitions(partitions);
+    producer.core().setPartitions(partitions);
     return producer;
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OpenProducers {
   private final Duration timeout;
-  private final Set<Producer> open = new HashSet<>();
+  private final Set<ProducerCore> open = new HashSet<>();
 
   /** Registered only while a producer is open, because it keeps the client from being collected. */
   private @Nullable Thread hook;
@@ -39,7 +39,7 @@ final class OpenProducers {
     }
   }
 
-  synchronized void add(Producer producer) {
+  synchronized void add(ProducerCore producer) {
     open.add(producer);
     if (hook == null && !timeout.isZero()) {
       hook = new Thread(this::flushAtExit, "almadia-exit-flush");
@@ -51,7 +51,7 @@ final class OpenProducers {
     }
   }
 
-  synchronized void remove(Producer producer) {
+  synchronized void remove(ProducerCore producer) {
     open.remove(producer);
     if (open.isEmpty() && hook != null) {
       try {
@@ -65,25 +65,25 @@ final class OpenProducers {
 
   /** It closes nothing: the program's own hooks may still send. */
   private void flushAtExit() {
-    List<Producer> all = snapshot();
+    List<ProducerCore> all = snapshot();
     flush(all);
-    all.forEach(Producer::logUnacknowledged);
+    all.forEach(ProducerCore::logUnacknowledged);
   }
 
   /** Records that are not acknowledged in time fail, which is logged. */
   void close() {
-    List<Producer> all = snapshot();
+    List<ProducerCore> all = snapshot();
     flush(all.stream().filter(producer -> producer.bufferedBytes() > 0).toList());
-    all.forEach(Producer::closeNow);
+    all.forEach(ProducerCore::closeNow);
   }
 
-  private void flush(List<Producer> producers) {
+  private void flush(List<ProducerCore> producers) {
     long endNanos = System.nanoTime() + timeout.toNanos();
     producers.forEach(producer -> producer.flush(Duration.ZERO));
     producers.forEach(producer -> producer.drain(Duration.ofNanos(endNanos - System.nanoTime())));
   }
 
-  private synchronized List<Producer> snapshot() {
+  private synchronized List<ProducerCore> snapshot() {
     return List.copyOf(open);
   }
 }

@@ -11,10 +11,10 @@ public interface ProducerListener {
   /** Ignores all events. */
   ProducerListener NONE = new ProducerListener() {};
 
-  /** A producer was created. */
+  /** A producer was created. While the listener keeps it, it does not count as dropped. */
   default void opened(Producer producer) {}
 
-  /** A producer was closed. */
+  /** A producer was closed. If the program has dropped it, the argument is a substitute. */
   default void closed(Producer producer) {}
 
   /** A batch was acknowledged or has failed. Called before its records' futures complete. */

@@ -50,7 +50,7 @@ final class ProducerPool {
     if (producer == null) {
       producer = opener.apply(key);
       if (!maybeRegister(producer)) {
-        producer.closeNow();
+        producer.core().closeNow();
         throw TransactionErrors.clientClosed();
       }
     }
@@ -93,7 +93,7 @@ final class ProducerPool {
       if (nowNanos - one.sinceNanos() > IDLE_MAX.toNanos()
           && one.producer().bufferedBytes() == 0
           && maybeRemove(one)) {
-        one.producer().closeNow();
+        one.producer().core().closeNow();
       }
     }
   }
@@ -109,6 +109,6 @@ final class ProducerPool {
       closed = true;
       open = List.copyOf(all);
     }
-    open.forEach(Producer::closeNow);
+    open.forEach(producer -> producer.core().closeNow());
   }
 }

@@ -78,7 +78,7 @@ final class SharedProducers {
       }
       idle.forEach(shared -> byTopic.remove(shared.producer.topic()));
     }
-    idle.forEach(shared -> shared.producer.closeNow());
+    idle.forEach(shared -> shared.producer.core().closeNow());
   }
 
   /** Waits for each record until its own deadline. */

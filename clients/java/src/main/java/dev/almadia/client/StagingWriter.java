@@ -68,7 +68,7 @@ final class StagingWriter implements TransactionWriter {
 
   private Producer borrow(String topic) {
     Producer producer = pool.borrow(new ProducerPool.Key(topic, options.producer()));
-    producer.stageFor(receipts);
+    producer.core().stageFor(receipts);
     return producer;
   }
 
@@ -91,7 +91,7 @@ final class StagingWriter implements TransactionWriter {
     isSealed = true;
     producers.forEach(
         (topic, producer) -> {
-          producer.stageFor(null);
+          producer.core().stageFor(null);
           pool.giveBack(new ProducerPool.Key(topic, options.producer()), producer);
         });
     producers.clear();

@@ -159,11 +159,13 @@ class ProducerTest {
     try (var server = new ScriptedServer();
         var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
-      producer.locked(
-          () -> {
-            producer.locked(() -> order.add("answer"));
-            order.add("rest of the step");
-          });
+      producer
+          .core()
+          .locked(
+              () -> {
+                producer.core().locked(() -> order.add("answer"));
+                order.add("rest of the step");
+              });
     }
     assertThat(order).containsExactly("rest of the step", "answer");
   }

@@ -8,13 +8,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.client.NamedCluster.Fate;
+import dev.almadia.client.micrometer.ProducerMetrics;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.GetRecordRulesResponse;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceStreamAck;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.WriteOutcome;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,12 +36,13 @@ class SendTest {
 
   private final ManualClock clock = new ManualClock();
   private final NamedCluster cluster = new NamedCluster(1);
+  private final NamedCluster.Broker broker = cluster.broker();
   private ScriptedServer server;
   private AlmadiaClient client;
 
   @BeforeEach
   void start() throws IOException {
-    server = new ScriptedServer(cluster.broker());
+    server = new ScriptedServer(broker);
     client = new AlmadiaClient(ManualClock.options(server).flushTimeout(HANG).build(), clock);
   }
 
@@ -187,6 +191,36 @@ class SendTest {
 
     assertThat(List.of(own, shared)).allSatisfy(sent -> assertThat(sent).isCompleted());
     assertThatThrownBy(() -> client.send("t", JOB)).hasMessage("the client is closed");
+  }
+
+  @Test
+  void aDroppedProducerDeliversItsRecordsAndIsThenFreed() {
+    ProducerOptions options =
+        ProducerOptions.defaults().withListener(new ProducerMetrics(new SimpleMeterRegistry()));
+    cluster.script.set(batch -> Fate.LOSE);
+    Producer producer = client.producer("t", options);
+    var sent = producer.send(JOB);
+    var handle = new WeakReference<>(producer);
+    var core = new WeakReference<>(producer.core());
+
+    producer = null;
+    awaitCollection(handle);
+    int streams = broker.streams.get();
+    await().until(() -> broker.streams.get() > streams + 2);
+    cluster.script.set(batch -> Fate.TAKE);
+
+    assertThat(sent).succeedsWithin(HANG);
+    assertThat(cluster.log(0)).containsExactly("job");
+    awaitCollection(core);
+  }
+
+  private static void awaitCollection(WeakReference<?> reference) {
+    await()
+        .until(
+            () -> {
+              System.gc();
+              return reference.refersTo(null);
+            });
   }
 
   @Test

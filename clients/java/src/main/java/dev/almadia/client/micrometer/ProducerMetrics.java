@@ -9,8 +9,11 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
@@ -66,7 +69,10 @@ public final class ProducerMetrics implements ProducerListener {
 
   /** The meters of a topic. */
   private static final class OfTopic {
-    private final Set<Producer> producers = ConcurrentHashMap.newKeySet();
+    /** Weak, because a producer that the program has dropped must be able to close itself. */
+    private final Set<Producer> producers =
+        Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
     private final Counter applied;
     private final Counter notApplied;
     private final Counter unknown;
@@ -90,7 +96,9 @@ public final class ProducerMetrics implements ProducerListener {
     }
 
     private static double bufferedBytes(Set<Producer> producers) {
-      return producers.stream().mapToLong(Producer::bufferedBytes).sum();
+      return Arrays.stream(producers.toArray(new Producer[0]))
+          .mapToLong(Producer::bufferedBytes)
+          .sum();
     }
   }
 }
