@@ -6,7 +6,6 @@ import dev.almadia.v1.CommitResult;
 import dev.almadia.v1.ConsumeAssigned;
 import dev.almadia.v1.ConsumeCommit;
 import dev.almadia.v1.ConsumeCommitted;
-import dev.almadia.v1.ConsumeCredit;
 import dev.almadia.v1.ConsumeDataLoss;
 import dev.almadia.v1.ConsumeOpened;
 import dev.almadia.v1.ConsumePartitionError;
@@ -18,7 +17,6 @@ import dev.almadia.v1.ConsumeRevokeDone;
 import dev.almadia.v1.ConsumeSeek;
 import dev.almadia.v1.ConsumeSeeked;
 import dev.almadia.v1.Position;
-import dev.almadia.v1.SessionOffset;
 import dev.almadia.v1.TopicPartition;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,38 +30,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a consumer's partitions, and sends their credit, commits and seeks to the broker. Under
- * the membership's lock.
+ * Tracks a consumer's partitions from their assignment to their release, and sends their seeks and
+ * pauses to the broker. Under the membership's lock.
  *
- * <p><b>Credit</b> is counted in bytes. Each partition is limited to a share of the common buffer,
- * so a slow partition cannot fill the buffer while threads are idle. Credit for processed or
- * dropped records is returned once it reaches a quarter of its limit, and every second.
+ * <p>{@link MemberCommits} sends their offsets, and {@link MemberCredit} their credit.
  */
 final class AssignedPartitions implements DirectReads.Member {
-  /** Record credit that is effectively unlimited. */
-  private static final long RECORDS_MAX = 1L << 50;
-
-  private static final int PARTS = 4;
-
   /** Maximum number of failures queued for later polls. */
   private static final int FAILURES_MAX = 100;
-
-  /** Most partitions in one commit; the rest goes with the next one. */
-  static final int COMMIT_MAX = 5_000;
-
-  private static final long CREDIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ConsumerOptions options;
   private final boolean isPolled;
   private final ConsumerListener listener;
   private final CallbackQueue callbacks;
   private final ConsumerLog log;
-  private final long shareBytes;
-  private final long commitPauseNanos;
+  private final MemberCommits commits;
+  private final MemberCredit credit;
 
   private final Map<TopicPartition, OwnedPartition> owned = new LinkedHashMap<>();
 
@@ -72,12 +57,6 @@ final class AssignedPartitions implements DirectReads.Member {
 
   /** Round-robin queue of the partitions that may have records to deliver. */
   private final Deque<OwnedPartition> ready = new ArrayDeque<>();
-
-  /** Send time of each pending commit, by commit id; System.nanoTime. */
-  private final Map<Long, Long> commitNanos = new HashMap<>();
-
-  /** The ids of the pending commits that give records back. */
-  private final Set<Long> giveBackIds = new HashSet<>();
 
   /** The partitions whose onRevoke has not begun. */
   private final Map<TopicPartition, OwnedPartition> revocations = new LinkedHashMap<>();
@@ -93,29 +72,14 @@ final class AssignedPartitions implements DirectReads.Member {
 
   private @Nullable ConsumeConnection stream;
 
-  /** Gets the answer to the transaction in flight; null if there is none. */
-  private @Nullable CompletableFuture<Optional<ConsumeCommitted>> transaction;
-
-  /** The answer that refused a transaction. The broker ends the stream after it. */
-  private @Nullable ConsumeCommitted refusal;
-
-  /** Whether the broker gives each assigned partition its first credit. */
-  private boolean hasPartitionCredit;
-
-  private long owedBytes;
-  private long lastCommitId;
-  private long committedNanos = System.nanoTime();
-  private long creditedNanos = System.nanoTime();
-
   AssignedPartitions(ConsumerContext context, CallbackQueue callbacks, ConsumerLog log) {
     this.log = log;
     this.options = context.options();
     this.isPolled = context.isPolled();
     this.listener = options.listener();
     this.callbacks = callbacks;
-    this.shareBytes = options.partitionBytes();
-    // What the application commits goes at once, and again if its stream broke.
-    this.commitPauseNanos = options.isManual() ? CREDIT_NANOS : options.commitInterval().toNanos();
+    this.commits = new MemberCommits(options, callbacks, log);
+    this.credit = new MemberCredit(options);
   }
 
   /** The partitions, in the order in which they came. */
@@ -161,9 +125,7 @@ final class AssignedPartitions implements DirectReads.Member {
   /** Switches to a new stream, which has no credit yet. */
   void connected(ConsumeConnection opened, ConsumeOpened answer) {
     stream = opened;
-    hasPartitionCredit = answer.getPartitionCreditBytes() > 0;
-    owedBytes = 0;
-    credit(0, options.bufferBytes(), RECORDS_MAX);
+    credit.connected(opened, answer);
     if (answer.getIsNewMember()) {
       loseStale();
     }
@@ -172,8 +134,7 @@ final class AssignedPartitions implements DirectReads.Member {
   /** The stream broke. */
   void disconnected() {
     stream = null;
-    commitNanos.clear();
-    giveBackIds.clear();
+    commits.disconnected();
     owned.values().forEach(OwnedPartition::disconnected);
     if (options.isExactlyOnce()) {
       // Only the next assignment tells whether the last transaction was committed.
@@ -200,9 +161,7 @@ final class AssignedPartitions implements DirectReads.Member {
     known.from = stream;
     known.topicId = assigned.getTopicId();
     known.sawEnd(assigned.getHighWatermark());
-    if (!hasPartitionCredit) {
-      credit(known.sessionId(), shareBytes, RECORDS_MAX);
-    }
+    credit.assigned(stream, known);
     if (known.isHeld()) {
       send(
           ConsumeRequest.newBuilder()
@@ -221,7 +180,7 @@ final class AssignedPartitions implements DirectReads.Member {
     OwnedPartition partition = bySession.get(records.getPartitionSessionId());
     ConsumeConnection from = stream;
     if (partition == null || from == null) {
-      owedBytes += records.getChargedBytes();
+      credit.discarded(records.getChargedBytes());
     } else {
       if (partition.firstMissesDeletes(records)) {
         callbacks.add(() -> log.missedDeletes(partition.source));
@@ -233,24 +192,7 @@ final class AssignedPartitions implements DirectReads.Member {
   }
 
   void committed(ConsumeCommitted committed) {
-    if (committed.hasFailure()) {
-      refusal = committed;
-      return;
-    }
-    endTransaction(committed);
-    Long sentNanos = commitNanos.remove(committed.getCommitId());
-    if (sentNanos != null) {
-      long nanos = System.nanoTime() - sentNanos;
-      callbacks.add(() -> listener.committed(options.membership().getGroup(), nanos));
-    }
-    if (giveBackIds.remove(committed.getCommitId())) {
-      committed.getResultsList().stream()
-          .filter(CommitResult::hasFailure)
-          .map(one -> AlmadiaException.ofPart(one.getFailure(), Outcome.NOT_APPLIED, "Commit", ""))
-          .forEach(why -> callbacks.add(() -> log.notGivenBack(why)));
-      return;
-    }
-    for (CommitResult result : committed.getResultsList()) {
+    for (CommitResult result : commits.answered(committed)) {
       OwnedPartition partition = bySession.get(result.getPartitionSessionId());
       if (partition != null) {
         partition.mark.answered(result);
@@ -462,7 +404,7 @@ final class AssignedPartitions implements DirectReads.Member {
     if (partition.isRevoking() && isDone(partition) && !partition.isReleased && stream != null) {
       giveBack(List.of(partition));
       partition.isReleased = true;
-      boolean unused = commit(List.of(partition));
+      boolean unused = commits.maybeSend(stream, List.of(partition));
       send(
           ConsumeRequest.newBuilder()
               .setRevokeDone(
@@ -482,26 +424,7 @@ final class AssignedPartitions implements DirectReads.Member {
 
   /** At most once: lowers the committed offsets to the records that the application has not got. */
   void giveBack(List<OwnedPartition> partitions) {
-    if (!options.isAtMostOnce() || stream == null) {
-      return;
-    }
-    List<SessionOffset> offsets =
-        partitions.stream()
-            .filter(one -> one.from == stream && !one.isReleased)
-            .map(
-                one ->
-                    SessionOffset.newBuilder()
-                        .setPartitionSessionId(one.sessionId())
-                        .setNextOffset(one.unhandedOffset())
-                        .build())
-            .toList();
-    for (int first = 0; first < offsets.size(); first += COMMIT_MAX) {
-      sendCommit(
-          ConsumeCommit.newBuilder()
-              .setGivesBack(true)
-              .addAllOffsets(offsets.subList(first, Math.min(offsets.size(), first + COMMIT_MAX))));
-      giveBackIds.add(lastCommitId);
-    }
+    commits.giveBack(stream, partitions);
   }
 
   /** Takes the next unreported failure; null if none. */
@@ -516,48 +439,13 @@ final class AssignedPartitions implements DirectReads.Member {
     if (stream == null) {
       return;
     }
-    if (now - committedNanos >= commitPauseNanos) {
-      committedNanos = now;
-      boolean unused = commit(owned.values());
-    }
-    if (now - creditedNanos >= CREDIT_NANOS) {
-      creditedNanos = now;
-      owned.values().forEach(partition -> returnCredit(partition, 0, 1));
-    }
+    commits.tick(stream, owned.values(), now);
+    credit.tick(stream, owned.values(), now);
   }
 
   /** Sends all due commits. Returns whether any commit is still pending. */
   boolean flush() {
-    boolean isSent = commit(owned.values());
-    return isSent || !commitNanos.isEmpty();
-  }
-
-  private boolean commit(Iterable<OwnedPartition> partitions) {
-    ConsumeCommit.Builder commit = ConsumeCommit.newBuilder();
-    for (OwnedPartition partition : partitions) {
-      if (!options.isManual()) {
-        partition.mark.want(partition.committable(partition.workedOffset));
-      }
-      if (partition.mark.isDue(partition.reachOffset())
-          && partition.from == stream
-          && !options.isAtMostOnce()
-          && commit.getOffsetsCount() < COMMIT_MAX) {
-        commit.addOffsets(
-            SessionOffset.newBuilder()
-                .setPartitionSessionId(partition.sessionId())
-                .setNextOffset(partition.mark.send()));
-      }
-    }
-    if (stream == null || commit.getOffsetsCount() == 0) {
-      return false;
-    }
-    sendCommit(commit);
-    return true;
-  }
-
-  private void sendCommit(ConsumeCommit.Builder commit) {
-    commitNanos.put(++lastCommitId, System.nanoTime());
-    send(ConsumeRequest.newBuilder().setCommit(commit.setCommitId(lastCommitId)));
+    return commits.maybeSend(stream, owned.values()) || commits.isPending();
   }
 
   /** Whether this assignment of the partition still holds. */
@@ -583,68 +471,29 @@ final class AssignedPartitions implements DirectReads.Member {
       ConsumeCommit.Builder commit, Set<OwnedPartition> inputs) {
     Set<OwnedPartition> partitions = new LinkedHashSet<>(inputs);
     for (OwnedPartition partition : uncommitted()) {
-      if (partitions.size() < COMMIT_MAX) {
+      if (partitions.size() < MemberCommits.COMMIT_MAX) {
         partitions.add(partition);
       }
     }
     if (partitions.isEmpty() || !inputs.stream().allMatch(this::owns)) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    for (OwnedPartition partition : partitions) {
-      commit
-          .addOffsetsBuilder()
-          .setPartitionSessionId(partition.sessionId())
-          .setNextOffset(partition.workedOffset);
-    }
-    sendCommit(commit);
-    transaction = new CompletableFuture<>();
-    return transaction;
+    return commits.sendTransaction(stream, commit, partitions);
   }
 
   /** Whether a transaction was sent on this stream and has not succeeded. */
   boolean isCommitting() {
-    return transaction != null;
+    return commits.isCommitting();
   }
 
   /** Whether the broker has refused a transaction on this stream. */
   boolean isRefused() {
-    return refusal != null;
-  }
-
-  private void endTransaction(@Nullable ConsumeCommitted answer) {
-    if (transaction != null) {
-      transaction.complete(Optional.ofNullable(answer));
-    }
-    transaction = null;
-    refusal = null;
+    return commits.isRefused();
   }
 
   @Override
   public void returnCredit(OwnedPartition partition, long freeBytes) {
-    returnCredit(partition, freeBytes, shareBytes / PARTS);
-  }
-
-  private void returnCredit(OwnedPartition partition, long freeBytes, long fromBytes) {
-    partition.owedBytes += freeBytes;
-    owedBytes += freeBytes;
-    if (partition.owedBytes >= fromBytes && partition.from == stream) {
-      credit(partition.sessionId(), partition.owedBytes, 0);
-      partition.owedBytes = 0;
-    }
-    if (owedBytes >= fromBytes) {
-      credit(0, owedBytes, 0);
-      owedBytes = 0;
-    }
-  }
-
-  private void credit(long sessionId, long bytes, long records) {
-    send(
-        ConsumeRequest.newBuilder()
-            .setCredit(
-                ConsumeCredit.newBuilder()
-                    .setPartitionSessionId(sessionId)
-                    .setBytes(bytes)
-                    .setRecords(records)));
+    credit.giveBack(stream, partition, freeBytes);
   }
 
   private void send(ConsumeRequest.Builder message) {
@@ -670,7 +519,7 @@ final class AssignedPartitions implements DirectReads.Member {
    * @param inOrder it left the group by itself
    */
   void loseAll(boolean inOrder) {
-    endTransaction(refusal);
+    commits.abandonTransaction();
     stream = null;
     for (OwnedPartition partition : new ArrayList<>(owned.values())) {
       if (inOrder) {
@@ -692,11 +541,7 @@ final class AssignedPartitions implements DirectReads.Member {
     if (partition.isBusy() && !isPolled && !options.isExactlyOnce()) {
       endedInWork.put(partition.source, partition);
     }
-    // The stream's credit for its buffered records comes back; its own ends with it.
-    long freeBytes = partition.end(stream);
-    if (freeBytes > 0) {
-      credit(0, freeBytes, 0);
-    }
+    credit.ended(stream, partition.end(stream));
     boolean unused = owned.remove(partition.source, partition);
     boolean unusedToo = bySession.values().removeIf(one -> one == partition);
   }

@@ -171,7 +171,7 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
         records += handle(chunk, handler, beganNanos + workNanos);
         boolean isFull =
             records >= options.pollRecords()
-                || inputs.size() >= AssignedPartitions.COMMIT_MAX
+                || inputs.size() >= MemberCommits.COMMIT_MAX
                 || System.nanoTime() - beganNanos >= Math.min(GATHER_NANOS, workNanos);
         chunk = isFull ? null : take(options.pollRecords() - records, Duration.ZERO);
       }
