@@ -290,8 +290,8 @@ public final class GroupApis {
 
   private CompletableFuture<SyncGroupResponseData> sync(
       RequestContext context, SyncGroupRequestData request) {
-    return gate.send(context, PERMISSION_GROUP_USE, MemberMessages.sync(request, context.version()))
-        .thenApply(MemberMessages::synced);
+    var sync = MemberMessages.sync(request, context.version(), name -> cluster.topic(name) != null);
+    return gate.send(context, PERMISSION_GROUP_USE, sync).thenApply(MemberMessages::synced);
   }
 
   private CompletableFuture<HeartbeatResponseData> heartbeat(

@@ -11,11 +11,13 @@ import dev.almadia.internal.v1.KafkaIdentity;
 import dev.almadia.internal.v1.KafkaJoin;
 import dev.almadia.internal.v1.KafkaLeave;
 import dev.almadia.internal.v1.KafkaMemberRecord;
+import dev.almadia.internal.v1.KafkaPartitions;
 import dev.almadia.internal.v1.KafkaProtocol;
 import dev.almadia.internal.v1.KafkaSync;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
@@ -33,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * messages and back. Stateless.
  */
 final class MemberMessages {
+  /** The id of a topic that did not exist when a classic leader assigned it. */
+  static final long MISSING_TOPIC_ID = -1;
+
   private static final int JOIN_REQUIRES_ID = 4;
   private static final int JOIN_HAS_NULL_PROTOCOL = 7;
   private static final int JOIN_SKIPS_ASSIGNMENT = 9;
@@ -142,7 +147,9 @@ final class MemberMessages {
         .setSkipAssignment(response.getSkipAssignment());
   }
 
-  static KafkaGroupRequest sync(SyncGroupRequestData request, int version) {
+  /** Marks each assigned topic that does not exist with {@link #MISSING_TOPIC_ID}. */
+  static KafkaGroupRequest sync(
+      SyncGroupRequestData request, int version, Predicate<String> exists) {
     KafkaSync.Builder sync = KafkaSync.newBuilder();
     if (version >= SYNC_NAMES_PROTOCOL) {
       if (request.protocolType() == null || request.protocolName() == null) {
@@ -152,12 +159,14 @@ final class MemberMessages {
     }
     var bytes = new ConsumerBytes();
     for (var one : request.assignments()) {
-      sync.putAssignments(
-          one.memberId(),
-          KafkaAssignment.newBuilder()
-              .setData(ByteString.copyFrom(one.assignment()))
-              .addAllTopics(bytes.partitionsOf(one.assignment()))
-              .build());
+      var assignment = KafkaAssignment.newBuilder().setData(ByteString.copyFrom(one.assignment()));
+      for (KafkaPartitions topic : bytes.partitionsOf(one.assignment())) {
+        assignment.addTopics(
+            exists.test(topic.getTopic())
+                ? topic
+                : topic.toBuilder().setTopicId(MISSING_TOPIC_ID).build());
+      }
+      sync.putAssignments(one.memberId(), assignment.build());
     }
     return from(
             request.groupId(),

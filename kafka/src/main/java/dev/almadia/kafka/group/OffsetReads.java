@@ -126,22 +126,23 @@ final class OffsetReads {
   }
 
   /**
-   * Whether a classic member was assigned one of these topics. Its leader may still have the
-   * metadata of a lost cluster, as kafka-python does. Without an offset, the member would skip the
-   * records that a restore brings back.
+   * Whether a classic member was assigned one of these topics while it was already missing. Its
+   * leader may still have the metadata of a lost cluster, as kafka-python does. Without an offset,
+   * the member would skip the records that a restore brings back.
    *
-   * <p>The topic may also have been deleted, and a member that waits reads nothing. So once the
-   * cluster has deleted any topic, only a group that has nothing else to read waits.
+   * <p>The leader may also have missed a deletion, and a member that waits reads nothing. So once
+   * the cluster has deleted any topic, only a group that has nothing else to read waits.
    */
   private boolean awaitsRestore(Set<String> missing, GroupRecord group) {
-    List<String> assigned =
+    List<KafkaPartitions> assigned =
         group.getKafka().getMembersList().stream()
             .flatMap(member -> member.getAssignment().getTopicsList().stream())
-            .map(KafkaPartitions::getTopic)
             .toList();
-    return assigned.stream().anyMatch(missing::contains)
+    return assigned.stream()
+            .filter(topic -> topic.getTopicId() == MemberMessages.MISSING_TOPIC_ID)
+            .anyMatch(topic -> missing.contains(topic.getTopic()))
         && (assigned.stream()
-                .map(cluster::topic)
+                .map(topic -> cluster.topic(topic.getTopic()))
                 .allMatch(topic -> topic == null || topic.awaitsOffsets())
             || !cluster.image().hasDeletedAny());
   }

@@ -136,6 +136,21 @@ class RestoredGroupsTest {
   }
 
   @Test
+  void aTopicThatIsDeletedAfterItsAssignmentHasNoOffsetAtOnce() throws Exception {
+    try (KafkaCluster cluster = start("assigned");
+        RawClient raw = cluster.raw(1)) {
+      Channel channel = cluster.brokers().channel(1);
+      create(channel, TIERED);
+      assign(raw, Map.of(TIERED, List.of(0)));
+
+      var unused =
+          topics(channel).deleteTopic(DeleteTopicRequest.newBuilder().setTopic(TIERED).build());
+
+      assertThat(fetchError(raw)).isEqualTo(Errors.NONE);
+    }
+  }
+
+  @Test
   void aDeletedTopicHoldsUpNoGroupThatHasAnotherToRead() throws Exception {
     try (KafkaCluster cluster = start("deleted");
         RawClient raw = cluster.raw(1)) {

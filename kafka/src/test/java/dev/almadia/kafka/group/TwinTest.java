@@ -300,7 +300,7 @@ class TwinTest {
       steps.add(request);
       var response = new CompletableFuture<SyncGroupResponseData>();
       theirs.commit(theirs.shard().classicGroupSync(context(version), request, response));
-      var answer = ours.send(MemberMessages.sync(request, version));
+      var answer = ours.send(MemberMessages.sync(request, version, topic -> true));
       open.add(new Call("sync", response, answer, MemberMessages::synced));
       client.mustSync = false;
       client.last = answer.thenAccept(synced -> react(client, synced));
