@@ -178,7 +178,7 @@ public final class Main {
       command.usage(console.err());
       return ExitCode.USAGE;
     }
-    console.say("almadia: " + UsageErrors.line(e));
+    console.say("almadia: " + UsageErrors.line(e, List.of(args)));
     return ExitCode.USAGE;
   }
 

@@ -6,11 +6,14 @@ import dev.almadia.codec.text.Suggestions;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Says in our own words why a command line cannot be parsed. */
 final class UsageErrors {
+  private static final String NO_BOOLEAN = " is neither true nor false";
+
   /** Pairs of picocli's wording and ours; all that match are applied, in order. */
   private static final List<List<String>> WORDINGS =
       List.of(
@@ -39,12 +42,12 @@ final class UsageErrors {
               "$2 is not one of $1"),
           List.of(" is not an? (?:int|long|short)$", " is not a whole number, or is too large"),
           List.of(" is not a (?:double|float)$", " is not a number"),
-          List.of(" is not a boolean$", " is neither true nor false"),
+          List.of(" is not a boolean$", NO_BOOLEAN),
           List.of(" are mutually exclusive.*", " exclude each other"));
 
   private UsageErrors() {}
 
-  static String line(ParameterException e) {
+  static String line(ParameterException e, List<String> args) {
     CommandSpec spec = e.getCommandLine().getCommandSpec();
     String help = "see: " + spec.qualifiedName() + " --help";
     if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
@@ -63,6 +66,7 @@ final class UsageErrors {
           + (isOption && !spec.subcommands().isEmpty()
               ? "' here; options go after the command; "
               : "'; ")
+          + (isOption ? "" : flagHint(spec, args, typed) + fileHint(spec))
           + help
           + Suggestions.near(name, known)
               // Any letter is near any other.
@@ -74,6 +78,19 @@ final class UsageErrors {
     for (List<String> wording : WORDINGS) {
       text = text.replaceFirst(wording.get(0), wording.get(1));
     }
-    return text + "; " + help;
+    return text + "; " + (text.endsWith(NO_BOOLEAN) ? fileHint(spec) : "") + help;
+  }
+
+  /** Names the flag before a surplus word, which was probably meant as its value. */
+  private static String flagHint(CommandSpec spec, List<String> args, String surplus) {
+    int index = args.lastIndexOf(surplus);
+    OptionSpec before = index < 1 ? null : spec.optionsMap().get(args.get(index - 1));
+    return before != null && before.arity().max() == 0
+        ? args.get(index - 1) + " takes no value; "
+        : "";
+  }
+
+  private static String fileHint(CommandSpec spec) {
+    return spec.optionsMap().containsKey("--file") ? "give a file with --file FILE; " : "";
   }
 }
