@@ -16,6 +16,7 @@ import dev.almadia.client.ConsumerOptions;
 import dev.almadia.client.GroupConsumer;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
+import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Topic;
@@ -39,6 +40,7 @@ import picocli.CommandLine.Option;
 final class GroupReader {
   private static final Duration POLL = Duration.ofMillis(200);
   private static final long LEAVE_SECONDS_MAX = 10;
+  private static final int NAMES_MAX = 8;
 
   /** With --until-end each poll waits for its commit, so polls are large. */
   private static final int UNTIL_END_POLL_RECORDS = 10_000;
@@ -251,7 +253,6 @@ final class GroupReader {
   /** Says at times without records which partitions the member has, whenever that changed. */
   private static final class IdleHint {
     private static final long IDLE_NANOS = 1_500_000_000;
-    private static final int NAMES_MAX = 8;
 
     private final GroupConsumer consumer;
     private final RecordSink sink;
@@ -268,30 +269,27 @@ final class GroupReader {
       if (!isIdle) {
         sinceNanos = now;
       } else if (now - sinceNanos > IDLE_NANOS) {
-        String line = line(consumer.assignment());
+        String line = idleLine(consumer.group(), consumer.assignment());
         if (!line.equals(said)) {
           said = line;
           sink.hint(line);
         }
       }
     }
+  }
 
-    private String line(List<TopicPartition> assigned) {
-      String group = "group '" + consumer.group() + "'";
-      if (assigned.isEmpty()) {
-        return "waiting for partitions: "
-            + group
-            + " is still assigning them, or other members have them all";
-      }
-      List<String> names = assigned.stream().map(NoticePrinter::nameOf).sorted().toList();
-      return "waiting for new records of "
-          + (names.size() <= NAMES_MAX
-              ? String.join(", ", names)
-              : Units.count(names.size()) + " partitions")
-          + " as a member of "
-          + group
-          + "; Ctrl-C ends it";
+  /** A member cannot tell a slow start from a group without work for it, so this names no cause. */
+  static String idleLine(String group, List<TopicPartition> assigned) {
+    if (assigned.isEmpty()) {
+      return ("waiting until group '" + group + "' assigns partitions to this member; see: ")
+          + ("almadia groups describe " + ShellWords.quote(group));
     }
+    List<String> names = assigned.stream().map(NoticePrinter::nameOf).sorted().toList();
+    return "waiting for records of "
+        + (names.size() <= NAMES_MAX
+            ? String.join(", ", names)
+            : Units.count(names.size()) + " partitions")
+        + (" as a member of group '" + group + "'; Ctrl-C ends it");
   }
 
   /** Says what a person has to know; partitions that come and go are everyday. */

@@ -188,6 +188,10 @@ final class RangeReader {
         if (!isRead) {
           return false;
         }
+        // The hint must follow the records, which are only on the screen after the flush.
+        if (chunk != null && waiting != null) {
+          waiting.note(chunk);
+        }
       }
     }
     return true;
@@ -205,9 +209,6 @@ final class RangeReader {
     }
     chunk.records().forEach(each);
     watcher.accept(chunk);
-    if (waiting != null) {
-      waiting.note(chunk);
-    }
   }
 
   /** Says once, when all is read that was there, that the command waits for more. */

@@ -4,11 +4,17 @@ package dev.almadia.cli.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.FakeCluster;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.v1.Record;
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -143,5 +149,22 @@ class ConsumeRangeTest {
     Cli.Run run = cli.run("consume orders --until-end").succeeds();
     assertThat(run.out()).isEmpty();
     assertThat(run.err()).contains("add --offset start");
+  }
+
+  @Test
+  void theHintAboutNewRecordsFollowsTheRecordsThatExist() {
+    produceAt("10:00", "11:00");
+    ByteArrayOutputStream screen = new ByteArrayOutputStream();
+    PrintStream out =
+        new PrintStream(new BufferedOutputStream(screen), false, StandardCharsets.UTF_8);
+    PrintStream err = new PrintStream(screen, true, StandardCharsets.UTF_8);
+    Console console =
+        new Console(InputStream.nullInputStream(), out, err, Map.of(), false, true, true);
+    String line = "consume orders --offset start -n 2 -f %v\\n --server " + cluster.address();
+
+    assertThat(Cli.call(console, line.split(" "))).isZero();
+
+    assertThat(screen.toString(StandardCharsets.UTF_8))
+        .startsWith("10:00\n11:00\nalmadia: waiting for new records");
   }
 }
