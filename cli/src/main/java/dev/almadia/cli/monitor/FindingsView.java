@@ -90,12 +90,26 @@ public final class FindingsView {
           case "NO_LEADER" -> leaderless(countPartitions(same));
           default -> plain(same);
         };
-    // Partitions can lack replicas for different causes, and each cause has its own hint.
-    List<String> hints =
-        (code.equals(UNDER_REPLICATED) ? same : List.of(first))
-            .stream().map(finding -> Errors.oneLine(finding.getHint())).distinct().toList();
-    return new Problem(
-        first.getSeverity(), code, text, where(same), String.join("; also: ", hints));
+    return new Problem(first.getSeverity(), code, text, where(same), hint(code, same));
+  }
+
+  /** Silent brokers and missing replicas can have different causes, each with its own hint. */
+  private static String hint(String code, List<Finding> same) {
+    Map<String, List<String>> resourcesByHint = new LinkedHashMap<>();
+    for (Finding finding : same) {
+      resourcesByHint
+          .computeIfAbsent(Errors.oneLine(finding.getHint()), hint -> new ArrayList<>())
+          .add(finding.getResource());
+    }
+    if (code.equals(UNREACHABLE) && resourcesByHint.size() > 1) {
+      List<String> parts = new ArrayList<>();
+      resourcesByHint.forEach(
+          (hint, brokers) -> parts.add(String.join(", ", brokers) + ": " + hint));
+      return String.join("; ", parts);
+    }
+    return code.equals(UNDER_REPLICATED)
+        ? String.join("; also: ", resourcesByHint.keySet())
+        : Errors.oneLine(same.get(0).getHint());
   }
 
   private static String silentBrokers(List<Finding> same) {

@@ -125,4 +125,14 @@ class FindingsViewTest {
               what to do: start it
             """);
   }
+
+  @Test
+  void silentBrokersWithDifferentRemediesEachKeepTheirs() {
+    find("BROKER_UNREACHABLE", Severity.SEVERITY_WARNING, "brokers/1", "down");
+    findings.add(
+        findings.get(0).toBuilder().setResource("brokers/2").setHint("empty its disk").build());
+
+    assertThat(new FindingsView(findings, partitions).render(80))
+        .contains("what to do: brokers/1: start it; brokers/2: empty its disk");
+  }
 }

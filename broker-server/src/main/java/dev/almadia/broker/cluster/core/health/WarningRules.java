@@ -232,7 +232,7 @@ public final class WarningRules {
             "METADATA_VOTER_DOWN",
             name(voter.getBrokerId()),
             "broker " + voter.getBrokerId() + " is a metadata voter and does not answer",
-            "start it; otherwise a spare broker, if any, replaces it after some minutes");
+            "bring it back as BROKER_UNREACHABLE says; otherwise a spare broker, if any, replaces it after some minutes");
       }
     }
     long staying =
