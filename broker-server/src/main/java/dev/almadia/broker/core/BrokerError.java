@@ -55,6 +55,13 @@ public record BrokerError(
     return new BrokerError(reason, message, more, retryAfterMs, newer);
   }
 
+  /** Returns a copy without a metadata value. */
+  public BrokerError without(String name) {
+    Map<String, String> fewer = new LinkedHashMap<>(metadata);
+    fewer.keySet().removeIf(name::equals);
+    return new BrokerError(reason, message, fewer, retryAfterMs, newer);
+  }
+
   private static Map<String, String> pairs(Object... namesAndValues) {
     if (namesAndValues.length % 2 != 0) {
       throw new IllegalArgumentException("a name without a value");

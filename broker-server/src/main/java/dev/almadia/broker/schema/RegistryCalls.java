@@ -21,6 +21,7 @@ import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
@@ -349,7 +350,7 @@ final class RegistryCalls {
       Function<Registry, Decision<Change<T>>> rule) {
     CallRights rights =
         () ->
-            CallRights.check(call.context())
+            checkGate(call)
                 .then(ok -> broker.access().isEnforced() ? allowed.get() : Decision.ok());
     Function<Registry, Decision<Change<T>>> checked =
         registry -> rights.check().then(ok -> bounded(call.caller(), rule, registry));
@@ -360,6 +361,17 @@ final class RegistryCalls {
             log.change(
                 call.in(call.context().withValue(CallRights.KEY, rights)),
                 registry -> work.decide(call, () -> checked.apply(registry))));
+  }
+
+  /**
+   * The gate gives the refusal of a running import an unknown outcome, as for any call that may
+   * have several steps. A schema change is one batch, and its writer knows whether it is in doubt.
+   */
+  private static Decision<Ok> checkGate(CallContext call) {
+    Decision<Ok> verdict = CallRights.check(call.context());
+    return verdict.isRefused()
+        ? Decision.refuse(verdict.error().without(Failures.OUTCOME))
+        : verdict;
   }
 
   private <T> Function<Registry, Decision<T>> dryRun(

@@ -17,7 +17,6 @@ import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.schema.core.Change;
 import dev.almadia.broker.schema.core.LogState;
 import dev.almadia.broker.schema.core.Registry;
-import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.AppendSchemaLogRequest;
@@ -266,8 +265,6 @@ final class SchemaWriter {
     }
 
     private void append(Batch<T> batch, LogState state) {
-      // The refusal of an import leaves its batch in doubt, and must not be retried.
-      CallRights.check(call).require();
       if (isLate()) {
         catchUp();
         return;

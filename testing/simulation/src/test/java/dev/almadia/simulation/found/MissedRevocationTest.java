@@ -3,10 +3,13 @@ package dev.almadia.simulation.found;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.simulation.cluster.BrokerLimits;
 import dev.almadia.simulation.cluster.ClusterOptions;
 import dev.almadia.simulation.cluster.Convergence;
@@ -25,6 +28,7 @@ import dev.almadia.v1.ConsumeRequest;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.CreateTopicRequest;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.GetClusterRequest;
 import dev.almadia.v1.GrantRoleRequest;
@@ -269,7 +273,7 @@ class MissedRevocationTest {
   }
 
   @Test
-  void aRefusedImportHoldsUpNoOtherSchemaChange() {
+  void aRefusedImportIsNotAppliedAndHoldsUpNoOtherSchemaChange() {
     createRegistry();
     missRevocation();
     var request = ImportSchemasRequest.newBuilder();
@@ -287,6 +291,9 @@ class MissedRevocationTest {
     var next = call(stale, SchemaServiceGrpc.getRegisterSchemaMethod(), registration("next"));
     assertThat(next.getVersion().getVersion()).isOne();
     assertThat(outcome(late)).doesNotStartWith("OK").contains(TENANT.getPrincipal());
+    BrokerError refusal = Statuses.errorOf(catchThrowable(() -> await(late)).getCause());
+    assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_ACCESS_DENIED);
+    assertThat(Statuses.isNotApplied(refusal)).isTrue();
   }
 
   private void createRegistry() {
