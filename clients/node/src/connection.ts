@@ -26,6 +26,8 @@ const CHANNEL: grpc.ChannelOptions = {
   'grpc.primary_user_agent': 'almadia-node',
   'grpc-node.flow_control_window': 4 << 20,
 };
+const SETTINGS_ADVICE =
+  'check that a broker runs, that its gRPC port (9400 by default) is at this address, and that both sides agree on TLS';
 const LOOPBACK = /^((.+\.)?localhost\.?|127(\.\d+){3}|\[::1\]):\d+$/i;
 
 export interface ClientOptions {
@@ -109,6 +111,8 @@ export class Connection {
   readonly children = new Set<{ close(): Promise<void> }>();
   /** The transactional producers that this client has taken over. */
   readonly epochs = new Map<string, bigint>();
+  /** A connection has broken or carried a refusal. Like an answer, that shows that the addresses and the TLS settings fit. */
+  private hasConnected = false;
   private readonly credentials: grpc.ChannelCredentials;
   private readonly channels = new Map<string, grpc.Client>();
   /** The streams that a broker has answered and that have not ended, with that broker. */
@@ -189,7 +193,9 @@ export class Connection {
     });
     call.once('metadata', () => this.served.set(call, server));
     call.once('status', () => this.served.delete(call));
-    return new Stream(server, call, backlog, () => this.unanswered(server, `${server} does not answer`, 'UNAVAILABLE'));
+    const errorOf = (failed?: grpc.ServiceError) =>
+      failed ? this.errorOf(failed, server) : this.unanswered(server, `${server} does not answer`, 'UNAVAILABLE');
+    return new Stream(server, call, backlog, errorOf);
   }
 
   /** The error of a call or stream whose time is over. gRPC tells neither the broker's limit of calls, nor that it queues one. */
@@ -205,6 +211,15 @@ export class Connection {
     this.isClosed = true;
     for (const probe of this.probes) probe.cancel();
     for (const channel of this.channels.values()) channel.close();
+  }
+
+  /** The error of a failed call. It doubts the settings only if the client cannot connect, and never could. */
+  private errorOf(failed: grpc.ServiceError, server: string): AlmadiaError {
+    const error = ofCall(failed, server);
+    // A call that times out or is cancelled may still have waited for its connection.
+    this.hasConnected ||= error.reason !== '' || (error.code === 'UNAVAILABLE' && error.outcome === 'UNKNOWN');
+    if (this.hasAnswered || this.hasConnected || error.outcome === 'UNKNOWN') return error;
+    return make(error.text, error.code, '', { advice: SETTINGS_ADVICE }).withOutcome(false);
   }
 
   private async attempt<Request, Answer>(
@@ -224,7 +239,7 @@ export class Connection {
       const cancel = () => call.cancel();
       const end = (failed: grpc.ServiceError | null, answer?: Answer) => {
         signal?.removeEventListener('abort', cancel);
-        let error = failed && ofCall(failed, server);
+        let error = failed && this.errorOf(failed, server);
         if (error?.code === 'DEADLINE_EXCEEDED' && !error.reason)
           error = this.unanswered(server, error.text).withOutcome(error.outcome === 'UNKNOWN');
         this.hasAnswered ||= error?.reason !== '';
@@ -287,13 +302,14 @@ export class Stream<Request, Answer> {
     readonly server: string,
     private readonly call: grpc.ClientDuplexStream<Request, Answer>,
     private readonly backlog: number,
-    unanswered: () => AlmadiaError,
+    /** Without a status, it gives the error for silence. */
+    errorOf: (failed?: grpc.ServiceError) => AlmadiaError,
   ) {
     // grpc-js sets no limit on the time to connect.
-    this.silence = setTimeout(() => this.put(unanswered()), ATTEMPT_MS);
+    this.silence = setTimeout(() => this.put(errorOf()), ATTEMPT_MS);
     call.on('data', (answer: Answer) => this.put(answer));
     // The messages before the status may still be on their way out of the stream's buffer.
-    call.on('error', (failed: grpc.ServiceError) => setImmediate(() => this.put(ofCall(failed, server))));
+    call.on('error', (failed: grpc.ServiceError) => setImmediate(() => this.put(errorOf(failed))));
     call.on('end', () => setImmediate(() => this.put(make('The broker has ended the stream', 'UNAVAILABLE'))));
   }
 

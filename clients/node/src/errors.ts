@@ -7,9 +7,7 @@ import type { Failure } from './generated/v1';
 
 // With these codes and no reason, the connection failed and no broker has answered.
 const LOST = ['UNAVAILABLE', 'CANCELLED', 'DEADLINE_EXCEEDED', 'UNKNOWN', 'INTERNAL'];
-const NO_ANSWER =
-  "check the brokers and the network; if no call has worked yet, check that a broker's gRPC port" +
-  ' (9400 by default) is at this address, and that both sides agree on TLS';
+const NO_ANSWER = 'check the brokers and the network';
 
 export class AlmadiaError extends Error {
   /** Whether a write certainly did not happen. */

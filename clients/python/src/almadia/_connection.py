@@ -36,6 +36,7 @@ SLOW_SECONDS = 5.0
 REMINDER_SECONDS = 60.0
 # The lowest max-calls-per-connection that a broker takes.
 CALL_LIMIT_MIN = 10
+SETTINGS_ADVICE = "check that a broker runs, that its gRPC port (9400 by default) is at this address, and that both sides agree on TLS"
 OPTIONS = [("grpc.keepalive_time_ms", 10_000), ("grpc.keepalive_timeout_ms", 5_000), ("grpc.http2.ping_timeout_ms", 5_000),
            ("grpc.http2.max_pings_without_data", 0), ("grpc.max_receive_message_length", MESSAGE_BYTES_MAX),
            ("grpc.min_reconnect_backoff_ms", 5_000), ("grpc.max_reconnect_backoff_ms", 1_000), ("grpc.enable_retries", 0),
@@ -98,6 +99,8 @@ class Connection:
         self._last_headers: list[tuple[str, str]] = []
         """A probe begins under the lock, where the program's token function must not run."""
         self.is_closed = False
+        self._has_connected = False
+        """Whether any connection has worked, which shows that the addresses and the TLS settings fit."""
         self._slow_log_time = -math.inf
 
     def begin(self, owner: object, start: Callable[[grpc.Channel], Any]) -> tuple[str, Any]:
@@ -175,6 +178,20 @@ class Connection:
         with _process.lock:
             self.addresses.learn(teller, servers)
 
+    def answered(self, server: str) -> None:
+        self._has_connected = True
+        self.addresses.answered(server)
+
+    def error_of(self, call: grpc.Call, server: str) -> AlmadiaError:
+        """The error of a failed call. It doubts the settings only if the client cannot connect, and never could."""
+        error = errors.of_call(call, server)
+        # A call that times out or is cancelled may still have waited for its connection.
+        if error.reason or (error.code, error.outcome) == ("UNAVAILABLE", "UNKNOWN"):
+            self._has_connected = True
+        if self._has_connected or error.outcome == "UNKNOWN":
+            return error
+        return errors.make(error.message, error.code, advice=SETTINGS_ADVICE).with_outcome(False)
+
     def leave(self, server: str) -> None:
         """Later calls go to the next broker, unless they have left this one already."""
         with _process.lock:
@@ -204,9 +221,9 @@ class Connection:
                 call.cancel()
                 self.calls.pop(owner, None)
             if call.code() == grpc.StatusCode.OK:
-                self.addresses.answered(server)
+                self.answered(server)
                 return answer.FromString(call.result())
-            error = errors.of_call(call, server)
+            error = self.error_of(call, server)
             if error.code == "DEADLINE_EXCEEDED" and not error.reason:
                 error = self.unanswered(server, error.message).with_outcome(error.outcome == "UNKNOWN")
             is_in_doubt |= error.outcome == "UNKNOWN"
@@ -309,13 +326,13 @@ class Stream:
             for message in self._call:
                 if not self.is_served:
                     self.is_served = True
-                    self._connection.addresses.answered(self.server)
+                    self._connection.answered(self.server)
                 self.inbox.append(message)
                 self.wake()
                 if self._room:
                     self._room.acquire()
         except grpc.RpcError:
-            end = errors.of_call(self._call, self.server)
+            end = self._connection.error_of(self._call, self.server)
         except ValueError as closed:
             end = AlmadiaError(str(closed), "CANCELLED")
         self.is_served = False

@@ -13,8 +13,7 @@ Outcome = Literal["NOT_APPLIED", "UNKNOWN"]
 
 # With these codes and no reason, the connection failed and no broker has answered.
 _LOST = ("UNAVAILABLE", "CANCELLED", "DEADLINE_EXCEEDED", "UNKNOWN", "INTERNAL")
-_NO_ANSWER = ("check the brokers and the network; if no call has worked yet, check that a broker's gRPC port"
-              " (9400 by default) is at this address, and that both sides agree on TLS")
+_NO_ANSWER = "check the brokers and the network"
 
 
 class AlmadiaError(Exception):
