@@ -4,7 +4,7 @@
 import { div, span } from '../lib/dom.js';
 import { formatBytes, formatTime, plural } from '../lib/format.js';
 import { param, setParams } from '../lib/router.js';
-import { actionButton } from '../ui/controls.js';
+import { actionButton, applyDrafts } from '../ui/controls.js';
 import { useLayoutEffect, useRef, useState } from '../vendor/hooks.js';
 import { ROWS_MAX } from './reader.js';
 import { drawPreview, notDecoded, rowId } from './rows.js';
@@ -12,6 +12,15 @@ import { drawPreview, notDecoded, rowId } from './rows.js';
 const NARROW = matchMedia('(max-width: 760px)');
 /** @type {Record<string, number | undefined>} */
 const KEY_STEPS = { ArrowDown: 1, j: 1, ArrowUp: -1, k: -1, PageDown: 10, PageUp: -10, End: ROWS_MAX, Home: -ROWS_MAX };
+
+/**
+ * A filter that was applied afterwards would close the record again.
+ * @param {string} id
+ */
+function openRecord(id) {
+  applyDrafts();
+  setParams({ record: id });
+}
 
 const showsTimestamp = () => param('clock') === 'timestamp';
 
@@ -96,7 +105,7 @@ export function RecordList({ reader, columns }) {
     hold();
     const index = Math.max(0, Math.min(rows.length - 1, rows.findIndex((row) => rowId(row) === selectedId) + step));
     reveal(ref.current, index * height, height);
-    setParams({ record: rowId(rows[index]) });
+    openRecord(rowId(rows[index]));
   }
 
   function onScroll() {
@@ -133,5 +142,5 @@ export function RecordList({ reader, columns }) {
 function rowOption(row, index, count) {
   const id = rowId(row);
   const state = { 'aria-selected': id === param('record'), 'aria-posinset': index + 1, 'aria-setsize': count };
-  return div({ id: `record-${id}`, class: 'record', role: 'option', onClick: () => setParams({ record: id }), ...state }, cells(row));
+  return div({ id: `record-${id}`, class: 'record', role: 'option', onClick: () => openRecord(id), ...state }, cells(row));
 }

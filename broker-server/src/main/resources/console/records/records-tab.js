@@ -14,7 +14,7 @@ import { parsePairs, parseWhole, parseWholes } from '../lib/units.js';
 import { orderButton } from '../orders/order.js';
 import { produceRecord } from '../orders/record-orders.js';
 import { isCompacted, isMirrored } from '../orders/topic-config.js';
-import { actionButton, commandBox, ParamField, segmented } from '../ui/controls.js';
+import { actionButton, applyDrafts, commandBox, ParamField, segmented } from '../ui/controls.js';
 import { badge, emptyState, inRow, notice } from '../ui/layout.js';
 import { openDialog } from '../ui/overlays.js';
 import { errorNotice } from '../ui/problems.js';
@@ -187,6 +187,14 @@ function withoutRows(reader, topic) {
   );
 }
 
+/** @param {Api.Topic} topic */
+function openExport(topic) {
+  applyDrafts();
+  const selection = selectionInAddress(topic);
+  // The screen shows the error of a malformed filter.
+  if (!(selection instanceof Error)) openDialog(`Export from ${topic.topic}`, h(ExportDialog, { selection }));
+}
+
 /** @param {{topic: Api.Topic, selection: RecordSelection}} props */
 function Reading({ topic, selection }) {
   const [reader] = useState(() => new RecordReader(selection));
@@ -213,7 +221,7 @@ function Reading({ topic, selection }) {
         { class: 'row end' },
         reader.active && actionButton(paused ? proceed : halt, () => setPaused(!paused), 'small'),
         reader.state === 'full' && actionButton(`Next ${formatCount(ROWS_MAX)}`, readOn, 'small'),
-        actionButton('Export', () => openDialog(`Export from ${topic.topic}`, h(ExportDialog, { selection })), 'small'),
+        actionButton('Export', () => openExport(topic), 'small'),
       ),
     ),
     reader.error && !disconnected.get() && errorNotice(reader.error),

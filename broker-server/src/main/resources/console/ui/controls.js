@@ -69,6 +69,14 @@ export function FormField({ field, value, onChange }) {
   );
 }
 
+/** @type {Set<() => void>} Each applies the text of a field whose typing pause has not ended. */
+const drafts = new Set();
+
+/** Ends all typing pauses, for an action that must see the filters as they are shown. */
+export function applyDrafts() {
+  for (const apply of drafts) apply();
+}
+
 /**
  * A field whose value is a parameter of the address. A change also leaves the current page and record.
  * @param {Field} field
@@ -80,13 +88,19 @@ export function ParamField(field) {
   useLayoutEffect(() => {
     if (draft === undefined) return undefined;
     const path = currentPath();
+    const cancel = () => {
+      clearTimeout(timer);
+      drafts.delete(apply);
+    };
     const apply = () => {
+      cancel();
       // The browser may have gone to another screen, which is not drawn yet.
       if (path === currentPath()) setParams({ [field.name]: isTime ? fromTimeInput(draft) : draft, page: '', record: '' });
       setDraft(undefined);
     };
     const timer = setTimeout(apply, field.choices ? 0 : TYPING_PAUSE_MS);
-    return () => clearTimeout(timer);
+    drafts.add(apply);
+    return cancel;
   }, [draft]);
   const value = draft ?? (isTime && stored ? toTimeInput(Date.parse(stored)) : stored);
   return h(FormField, { field, value, onChange: setDraft });
