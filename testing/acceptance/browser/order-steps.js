@@ -30,6 +30,24 @@ async function createsAndFillsATopic(user) {
 }
 
 /** @type {Step} */
+async function staysOnTheScreenIfASlowChangeWasDismissed(user) {
+  await user.open('topics');
+  await user.click('Create topic');
+  await user.plan({ Name: 'slow', Partitions: '1' }, 'Creates slow');
+  let release = () => {};
+  const released = new Promise((resolve) => {
+    release = () => resolve(undefined);
+  });
+  await user.page.route(/CreateTopic/, (route) => released.then(() => route.continue()), { times: 1 });
+  await user.dialog.locator('button').last().click();
+  await user.dismiss();
+  release();
+  await user.sees('Created slow.');
+  assert.equal(await user.page.evaluate(() => location.hash), '#/topics');
+  await call('TopicService/DeleteTopic', { topic: 'slow' });
+}
+
+/** @type {Step} */
 async function changesSettings(user) {
   await user.open('topics/payments/settings');
   await user.click('Change', user.row('retention.records'));
@@ -225,6 +243,7 @@ async function cancelsABlockedOperation(user) {
 }
 
 module.exports = [
+  staysOnTheScreenIfASlowChangeWasDismissed,
   createsAndFillsATopic,
   changesSettings,
   compactsATopic,

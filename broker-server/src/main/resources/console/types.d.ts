@@ -153,8 +153,11 @@ interface Plan {
   detail?: Child;
   command?: string;
   /** Returns the message of success. Absent if there is nothing to do. */
-  run?(): Promise<Child>;
+  run?(goTo: GoTo): Promise<Child>;
 }
+
+/** Opens the screen that follows a change, unless its dialog was dismissed. */
+type GoTo = (segments: (string | undefined)[]) => void;
 
 /** The JSON files that the broker generates below /console. */
 interface Documents {

@@ -3,7 +3,6 @@
 
 import { call } from '../lib/api.js';
 import { formatBytes, formatDuration, num, partitionName, plural, sumOf } from '../lib/format.js';
-import { hrefOf } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
 import { parseQuantity, parseWhole, parseWholes, SIZE_UNITS } from '../lib/units.js';
 import { notice } from '../ui/layout.js';
@@ -17,10 +16,13 @@ const THROTTLE = {
   help: 'Such as 50MiB.',
 };
 
-/** @param {Api.OperationResponse} response */
-function showOperation({ operation }) {
+/**
+ * @param {Api.OperationResponse} response
+ * @param {GoTo} goTo
+ */
+function showOperation({ operation }, goTo) {
   if (!operation?.name) return 'Nothing had to be done.';
-  location.hash = hrefOf(operation.name.split('/'));
+  goTo(operation.name.split('/'));
   return `Started ${operation.name}.`;
 }
 
@@ -57,7 +59,7 @@ async function planMoves(send, { throttle, command, afterwards = '' }) {
       blockerNotices(response),
     ],
     command,
-    run: () => send({ throttleBytesPerSecond }).then(showOperation),
+    run: async (goTo) => showOperation(await send({ throttleBytesPerSecond }), goTo),
   };
 }
 
@@ -73,7 +75,7 @@ export const drainBroker = ({ brokerId = 0, leaders }) => ({
     effect: `Moves ${plural(leaders, 'leader')} off the broker and keeps leaders off, so that it can be stopped. It keeps its replicas.`,
     detail: blockerNotices(await call('ClusterService/DrainBroker', { brokerId, validateOnly: true })),
     command: almadiaLine('brokers drain', [brokerId]),
-    run: () => call('ClusterService/DrainBroker', { brokerId }).then(showOperation),
+    run: async (goTo) => showOperation(await call('ClusterService/DrainBroker', { brokerId }), goTo),
   }),
 });
 

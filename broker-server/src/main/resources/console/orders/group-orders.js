@@ -3,7 +3,6 @@
 
 import { call } from '../lib/api.js';
 import { formatCount, formatDuration, fromTimeInput, partitionName, plural, sumOf, toTimeInput, upToRecords } from '../lib/format.js';
-import { hrefOf } from '../lib/router.js';
 import { serverInfo } from '../lib/session.js';
 import { almadiaLine } from '../lib/shell.js';
 import { parseQuantity, parseWhole, parseWholes, TIME_UNITS } from '../lib/units.js';
@@ -160,9 +159,9 @@ export const deleteGroup = ({ group = '', members = [] }) => ({
     return {
       effect: 'Deletes the group and its committed offsets. The records stay.',
       command: almadiaLine('groups delete', [group]),
-      async run() {
+      async run(goTo) {
         await call('GroupService/DeleteGroup', { group });
-        location.hash = hrefOf(['groups']);
+        goTo(['groups']);
         return `Deleted ${group}.`;
       },
     };

@@ -6,6 +6,7 @@ import { button, div, form, h3, p } from '../lib/dom.js';
 import { formatCount } from '../lib/format.js';
 import { may, roleFor, security } from '../lib/login.js';
 import { refreshAll, useQuery } from '../lib/query.js';
+import { hrefOf } from '../lib/router.js';
 import { apiAccess, disconnected } from '../lib/session.js';
 import { actionButton, commandBox, FormField } from '../ui/controls.js';
 import { muted, notice, stack } from '../ui/layout.js';
@@ -117,9 +118,14 @@ function OrderForm({ order }) {
     event.preventDefault();
     if (!run) return;
     setAttempt({ running: true });
+    const dialog = ref.current?.closest('dialog');
+    /** @type {GoTo} */
+    const goTo = (segments) => {
+      if (dialog?.open) location.hash = hrefOf(segments);
+    };
     try {
-      showToast(await run());
-      ref.current?.closest('dialog')?.close();
+      showToast(await run(goTo));
+      dialog?.close();
     } catch (thrown) {
       if (ref.current) setAttempt({ error: asError(thrown) });
       else openDialog(order.title, stack(failureNotice(asError(thrown))));

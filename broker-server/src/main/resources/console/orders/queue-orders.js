@@ -3,7 +3,6 @@
 
 import { asError, call } from '../lib/api.js';
 import { formatCount, num, partitionName, plural } from '../lib/format.js';
-import { hrefOf } from '../lib/router.js';
 import { almadiaLine, curlLine } from '../lib/shell.js';
 import { parseQuantity, parseWhole, parseWholes, TIME_UNITS } from '../lib/units.js';
 import { errorText, placeOf } from '../queues/cells.js';
@@ -47,9 +46,9 @@ export const createQueue = () => ({
         'max-deliveries': config.maxDeliveries,
         lease,
       }),
-      async run() {
+      async run(goTo) {
         await call('QueueService/CreateQueueGroup', { group, topics, config, start: from ? { latest: {} } : undefined });
-        location.hash = hrefOf(['queues', group]);
+        goTo(['queues', group]);
         return `Created ${group}.`;
       },
     };

@@ -6,7 +6,6 @@ import { revealInvisible } from '../lib/bytes.js';
 import { div } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { may } from '../lib/login.js';
-import { hrefOf } from '../lib/router.js';
 import { almadiaLine, withInput } from '../lib/shell.js';
 import { parsePairs } from '../lib/units.js';
 import { prettyText, referenceLine, subjectNeeds, TYPES, wordOf } from '../schemas/subjects.js';
@@ -72,10 +71,10 @@ async function planRegistration(request) {
   return {
     effect: `Adds version ${version} to ${name}.`,
     detail: findings('warn', warnings),
-    async run() {
+    async run(goTo) {
       // With its number, it fails if somebody has added a version since the plan.
       const done = await call('SchemaService/RegisterSchema', { ...request, version });
-      location.hash = hrefOf(['schemas', request.subject]);
+      goTo(['schemas', request.subject]);
       return `Registered version ${version} with id ${done.version?.schema?.id}.`;
     },
   };
@@ -188,9 +187,9 @@ export function deleteSchema(request, count) {
         : `Soft-deletes ${what}. Old records stay readable, but topics with schema validation refuse new ones.`,
       detail: permanent && findings('warn', (await call('SchemaService/PreviewSchemaDelete', { request })).response?.warnings),
       command: almadiaLine('schemas delete', [subject], { version, permanent }),
-      async run() {
+      async run(goTo) {
         const { versions = [] } = await call('SchemaService/DeleteSchema', request);
-        if (permanent) location.hash = hrefOf(versions.length < count ? ['schemas', subject] : ['schemas']);
+        if (permanent) goTo(versions.length < count ? ['schemas', subject] : ['schemas']);
         return `Deleted ${what}.`;
       },
     }),

@@ -4,7 +4,6 @@
 import { asError, call } from '../lib/api.js';
 import { formatBytes, formatCount, num, partitionName, plural, upToRecords } from '../lib/format.js';
 import { may } from '../lib/login.js';
-import { hrefOf } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
 import { parsePairs, parseWhole } from '../lib/units.js';
 import { queuesOf } from '../queues/trouble.js';
@@ -49,9 +48,9 @@ export const createTopic = () => ({
         'replication-factor': topic.replicationFactor,
         config: settings.map(({ key }) => `${key}=${values[key]}`),
       }),
-      async run() {
+      async run(goTo) {
         await call('TopicService/CreateTopic', { topic, sources });
-        location.hash = hrefOf(['topics', name]);
+        goTo(['topics', name]);
         return `Created ${name}.`;
       },
     };
@@ -214,9 +213,9 @@ export const deleteTopic = ({ topic = '', partitions, etag }) => ({
       effect: `Deletes ${topic} with all records in its ${plural(partitions, 'partition')}. A deleted topic cannot be restored.`,
       detail: await affectedQueues(topic).catch((thrown) => notice('warn', `Its queue groups are unknown. ${asError(thrown).message}`)),
       command: almadiaLine('topics delete', [topic]),
-      async run() {
+      async run(goTo) {
         await call('TopicService/DeleteTopic', { topic, etag });
-        location.hash = hrefOf(['topics']);
+        goTo(['topics']);
         return `Deleted ${topic}.`;
       },
     };
