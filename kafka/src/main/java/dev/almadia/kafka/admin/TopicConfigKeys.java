@@ -117,7 +117,7 @@ final class TopicConfigKeys {
         LONG,
         604_800_000,
         atLeast(1),
-        "A compacted topic is compacted this often. It also lowers the default of compaction.min.age.");
+        "New records of this age count for a compaction even if they are few. It also lowers the default of compaction.min.age.");
     define(
         MAX_MESSAGE_BYTES,
         INT,
@@ -194,7 +194,12 @@ final class TopicConfigKeys {
         KafkaBatchCheck.RECORD_BYTES_MAX,
         atLeast(1),
         "The largest record of a compressed batch, at most 10 MiB.");
-    stored("min.cleanable.dirty.ratio", DOUBLE, 0.5, between(0, 1));
+    define(
+        "min.cleanable.dirty.ratio",
+        DOUBLE,
+        0.5,
+        between(0, 1),
+        "The share of new bytes that starts a compaction. It is a third unless the topic sets it.");
     stored("min.insync.replicas", INT, 1, atLeast(1));
     stored("preallocate", BOOLEAN, false, null);
     stored("remote.copy.lag.bytes", LONG, -1, atLeast(-1));

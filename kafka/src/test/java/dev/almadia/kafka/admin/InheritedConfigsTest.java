@@ -87,6 +87,12 @@ class InheritedConfigsTest {
   }
 
   @Test
+  void theConfigsThatTimeACompactionAreNotCalledIneffective() {
+    assertThat(KafkaTopicConfigs.hasEffect("min.cleanable.dirty.ratio")).isTrue();
+    assertThat(KafkaTopicConfigs.hasEffect(TopicConfigKeys.SEGMENT_MS)).isTrue();
+  }
+
+  @Test
   void everyClusterWideConfigReadsBackAndReachesATopic() {
     Map<String, String> wanted =
         Map.of(
