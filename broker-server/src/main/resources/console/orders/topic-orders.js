@@ -201,7 +201,7 @@ async function affectedQueues(topic) {
  * @param {Api.Topic} topic
  * @returns {Order}
  */
-export const deleteTopic = ({ topic = '', partitions, etag }) => ({
+export const deleteTopic = ({ topic = '', partitions, etag, config }) => ({
   title: `Delete ${topic}`,
   verb: 'Delete topic',
   needs: ['TOPIC_MANAGE', topic],
@@ -209,8 +209,12 @@ export const deleteTopic = ({ topic = '', partitions, etag }) => ({
   confirmation: topic,
   async plan() {
     await call('TopicService/DeleteTopic', { topic, etag, validateOnly: true });
+    const restorable =
+      config?.tiering === 'TIERING_ON'
+        ? 'Only its uploaded records can be restored, for a limited time.'
+        : 'A deleted topic cannot be restored.';
     return {
-      effect: `Deletes ${topic} with all records in its ${plural(partitions, 'partition')}. A deleted topic cannot be restored.`,
+      effect: `Deletes ${topic} with all records in its ${plural(partitions, 'partition')}. ${restorable}`,
       detail: await affectedQueues(topic).catch((thrown) => notice('warn', `Its queue groups are unknown. ${asError(thrown).message}`)),
       command: almadiaLine('topics delete', [topic]),
       async run(goTo) {
