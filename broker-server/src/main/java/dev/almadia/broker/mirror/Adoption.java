@@ -51,7 +51,7 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
    *
    * @param check asks the leaders of these topics
    */
-  CompletableFuture<MetadataImage> adopt(
+  CompletableFuture<Decision.Ok> adopt(
       TopicRound round, Function<List<TopicImage>, CompletableFuture<CheckSourceResponse>> check) {
     Predicate<String> isSelected =
         MirrorSpecs.selection(stored.getMirror())
@@ -76,7 +76,7 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
             });
   }
 
-  private CompletableFuture<MetadataImage> adoptChecked(
+  private CompletableFuture<Decision.Ok> adoptChecked(
       TopicRound round,
       List<TopicImage> candidates,
       Map<String, SourceTopic> sourceTopics,
@@ -118,10 +118,17 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
                         "a source or a mirror from before 0.5.0 can hide a circle of mirrors; check that the"
                             + " adopted topics take writes on some cluster"));
               }
-              return round.propose(
-                  MirrorSpecs.setOrigins(
-                      adopted, topic -> originOf(sourceOf.apply(topic)), nowMs()));
-            });
+              return round.read(
+                  stored.getMirror(), adopted.stream().map(TopicImage::name).toList());
+            })
+        .thenCompose(
+            settings ->
+                Async.inTurn(
+                    context.broker(),
+                    adopted,
+                    topic ->
+                        round.adopt(
+                            topic, originOf(sourceOf.apply(topic)), settings.get(topic.name()))));
   }
 
   private CompletableFuture<Counterpart> counterpart(SourceTopic topic) {
@@ -156,7 +163,7 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
         : CompletableFuture.completedFuture(there);
   }
 
-  /** Replaces a topic with an empty, mirrored one that has its settings and its queues. */
+  /** Replaces a topic with an empty, mirrored one that has its local settings and its queues. */
   CompletableFuture<Decision.Ok> copyAnew(String name) {
     TopicNames.check("copy_anew", name).require();
     return context
@@ -168,9 +175,21 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
                   ? Async.refused(
                       Adoptions.notReplaced(name, "the source does not show it").error())
                   : Async.inTurn(context.broker(), found.partitions(), this::checkReadable)
-                      .thenCompose(ok -> counterpart(found))
-                      .thenCompose(this::replace);
+                      .thenCompose(ok -> settingsOf(name))
+                      .thenCompose(
+                          settings ->
+                              counterpart(found).thenCompose(there -> replace(there, settings)));
             });
+  }
+
+  private CompletableFuture<TopicRound.Settings> settingsOf(String name) {
+    return new TopicRound(context, source, true)
+        .read(stored.getMirror(), List.of(name))
+        .thenCompose(
+            all ->
+                all.containsKey(name)
+                    ? CompletableFuture.completedFuture(all.get(name))
+                    : Async.refused(Adoptions.notReplaced(name, TopicRound.HIDES_CONFIGS).error()));
   }
 
   /** A source may list a partition that has no leader, or that the mirror may not read. */
@@ -186,13 +205,13 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
   }
 
   /** Deletes nothing unless the new topic passes its checks. */
-  private CompletableFuture<Decision.Ok> replace(Counterpart there) {
+  private CompletableFuture<Decision.Ok> replace(Counterpart there, TopicRound.Settings settings) {
     MetadataImage before = context.image();
     TopicImage old = Adoptions.replaceable(before, stored, there).value();
     var request = DeleteTopicRequest.newBuilder().setTopic(old.name()).setEtag(Topics.etag(old));
     MetadataCommand deletion = TopicCommands.delete(before, request.build(), nowMs()).value();
     MetadataImage without = MetadataImages.apply(before, before.revision() + 1, deletion).image();
-    MetadataCommand creation = creation(without, old, there.topic());
+    MetadataCommand creation = creation(without, old, there.topic(), settings);
     List<StoredQueueGroup> groups =
         before.queueGroups().values().stream()
             .filter(group -> QueueImage.queueOf(group, old.name()) != null)
@@ -206,7 +225,8 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
                     context.broker(), groups, group -> addQueue(group.getGroup(), old.name())));
   }
 
-  private MetadataCommand creation(MetadataImage image, TopicImage old, SourceTopic there) {
+  private MetadataCommand creation(
+      MetadataImage image, TopicImage old, SourceTopic there, TopicRound.Settings settings) {
     var request = CreateTopicRequest.newBuilder();
     request
         .getTopicBuilder()
@@ -215,6 +235,7 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
         .setReplicationFactor(old.replicationFactor())
         .setConfig(old.config())
         .putAllLabels(old.labels());
+    request.setTopic(settings.copy().apply(request.getTopic()));
     var limits =
         new TopicCommands.CreateLimits(
             context.parts().facts().maxPartitions(), context.broker()::isReachable);
@@ -224,7 +245,7 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
         .getCreateTopicBuilder()
         .getTopicBuilder()
         .getConfigBuilder()
-        .setMirroredFrom(originOf(there).setRevision(1));
+        .setMirroredFrom(TopicRound.withScope(originOf(there).setRevision(1), settings));
     return command.build();
   }
 

@@ -177,7 +177,7 @@ final class MirrorAdmin {
                               ? new Adoption(context, stored, source)
                                   .adopt(
                                       round, topics -> checkEverywhere(stored.getMirror(), topics))
-                              : CompletableFuture.completedFuture(image))
+                              : CompletableFuture.completedFuture(Decision.Ok.OK))
                           .thenCompose(adopted -> round.run(stored, topic -> true));
               if (request.getValidateOnly()) {
                 return steps.apply(first).thenApply(round -> report(stored.getMirror(), round));

@@ -11,6 +11,8 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicInheritance;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors;
@@ -36,6 +38,7 @@ import dev.almadia.v1.Topic;
 import dev.almadia.v1.UpdateTopicRequest;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -68,7 +71,10 @@ final class TopicRound {
   /** The topics whose problem may pass by itself. */
   private final Set<String> delayed = new TreeSet<>();
 
-  private final List<MirrorGap> leftOut = new ArrayList<>();
+  private final Set<MirrorGap> leftOut = new LinkedHashSet<>();
+
+  static final String HIDES_CONFIGS =
+      "the source does not show its configs; the mirror needs the permission DescribeConfigs";
 
   private final MirrorContext context;
   private final MirrorSource source;
@@ -81,7 +87,7 @@ final class TopicRound {
    * @param copy gives them to a topic
    * @param leftOutOf says what that topic then lacks
    */
-  private record Settings(
+  record Settings(
       Scope scope,
       String upstream,
       UnaryOperator<Topic> copy,
@@ -140,10 +146,7 @@ final class TopicRound {
               sourceTopics = description.topics().keySet();
               List<SourceTopic> topics =
                   select(stored, description.topics().values(), copiesConfigs);
-              return context
-                  .await(source.kind())
-                  .thenCompose(
-                      kind -> read(mirror, kind, topics.stream().map(SourceTopic::name).toList()))
+              return read(mirror, topics.stream().map(SourceTopic::name).toList())
                   .thenCompose(
                       settings ->
                           Async.inTurn(
@@ -154,7 +157,41 @@ final class TopicRound {
         .thenApply(ok -> this);
   }
 
+  /**
+   * Adopts a topic, and gives it the source's settings in the same command. A forced promotion
+   * could otherwise come in between, and the old retention would remove what the source keeps.
+   */
+  CompletableFuture<?> adopt(
+      TopicImage topic, MirrorOrigin.Builder origin, @Nullable Settings settings) {
+    long nowMs = context.broker().wallMillis();
+    if (!Features.isUsed(Feature.ADOPTED_SETTINGS, image)) {
+      return propose(MirrorSpecs.setOrigins(List.of(topic), same -> origin, nowMs));
+    }
+    if (settings == null) {
+      return notAdopted(topic, HIDES_CONFIGS);
+    }
+    MetadataCommand bare =
+        MirrorSpecs.setOrigins(List.of(topic), same -> withScope(origin, settings), nowMs);
+    MetadataResult adopted = MetadataImages.apply(image, image.revision() + 1, bare);
+    Decision<MetadataCommand> update =
+        adopted.outcome().then(ok -> update(adopted.image(), topic, settings));
+    if (update.isRefused()) {
+      return notAdopted(topic, update.error().message());
+    }
+    tellChanges(Topics.toProto(topic), settings);
+    return propose(MirrorSpecs.withSettings(bare, update.value().getUpdateTopic()));
+  }
+
+  private CompletableFuture<?> notAdopted(TopicImage topic, String why) {
+    problems.put(topic.name(), MirrorCode.NOT_ADOPTED.note(why + ". Then repeat --adopt"));
+    return CompletableFuture.completedFuture(image);
+  }
+
   /** The settings of those topics that the source shows. */
+  CompletableFuture<Map<String, Settings>> read(Mirror mirror, List<String> names) {
+    return context.await(source.kind()).thenCompose(kind -> read(mirror, kind, names));
+  }
+
   private CompletableFuture<Map<String, Settings>> read(
       Mirror mirror, MirrorSource.Kind kind, List<String> names) {
     long batchBytesMax = context.parts().facts().maxBatchBytes(image);
@@ -189,8 +226,9 @@ final class TopicRound {
   }
 
   private void leaveOut(String topic, String what) {
-    leftOut.add(MirrorCode.DIFFERS.gap(MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT, topic, what));
-    tell(topic, what);
+    if (leftOut.add(MirrorCode.DIFFERS.gap(MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT, topic, what))) {
+      tell(topic, what);
+    }
   }
 
   private void tell(String topic, String what) {
@@ -247,9 +285,7 @@ final class TopicRound {
               + "'");
     }
     if (settings == null) {
-      return skip(
-          name,
-          "the source does not show its configs; the mirror needs the permission DescribeConfigs");
+      return skip(name, HIDES_CONFIGS);
     }
     if (before != null
         && mirror.getWhole()
@@ -263,11 +299,7 @@ final class TopicRound {
     if (before == null) {
       return attempt(name, "", Async.ifAccepted(creation(mirror, topic, settings), this::propose));
     }
-    List<String> changed =
-        TopicMirrors.differences(present, settings.copy.apply(present), settings.scope);
-    if (!changed.isEmpty()) {
-      tell(name, "the source's values replace these settings: " + String.join(", ", changed));
-    }
+    tellChanges(present, settings);
     String notGrown =
         "it has "
             + present.getPartitions()
@@ -276,7 +308,18 @@ final class TopicRound {
             + " partitions: ";
     return attempt(name, notGrown, change(mirror, topic, here -> growth(here, topic)))
         .thenCompose(
-            grown -> attempt(name, "", change(mirror, topic, here -> update(here, settings))));
+            grown ->
+                attempt(name, "", change(mirror, topic, here -> update(image, here, settings))));
+  }
+
+  private void tellChanges(Topic present, Settings settings) {
+    List<String> changed =
+        TopicMirrors.differences(present, settings.copy.apply(present), settings.scope);
+    if (!changed.isEmpty()) {
+      tell(
+          present.getTopic(),
+          "the source's values replace these settings: " + String.join(", ", changed));
+    }
   }
 
   /** A step that fails becomes the topic's problem, and the round goes on. */
@@ -366,11 +409,11 @@ final class TopicRound {
     return TopicCommands.grow(image, request.build(), limits(), context.broker().wallMillis());
   }
 
-  private Decision<MetadataCommand> update(TopicImage here, Settings settings) {
+  private Decision<MetadataCommand> update(MetadataImage base, TopicImage here, Settings settings) {
     var request =
         UpdateTopicRequest.newBuilder().setTopic(settings.copy.apply(Topics.toProto(here)));
     request.getUpdateMaskBuilder().addAllPaths(settings.scope.settings()).addPaths("labels");
-    return TopicCommands.update(image, request.build(), context.broker().wallMillis())
+    return TopicCommands.update(base, request.build(), context.broker().wallMillis())
         .map(
             command -> {
               MetadataCommand.Builder scoped = command.toBuilder();
@@ -382,7 +425,7 @@ final class TopicRound {
             });
   }
 
-  private static MirrorOrigin.Builder withScope(MirrorOrigin.Builder origin, Settings settings) {
+  static MirrorOrigin.Builder withScope(MirrorOrigin.Builder origin, Settings settings) {
     return settings.scope == Scope.WHOLE
         ? origin.setAllSettings(true).setUpstreamClusterIds(settings.upstream)
         : origin.clearAllSettings().clearUpstreamClusterIds();

@@ -127,13 +127,19 @@ final class MirrorChanges {
     }
     MirrorOrigin.Builder origin = change.getOrigin().toBuilder();
     origin.setRevision(origin.getRevision() == 0 ? edit.index() : origin.getRevision());
-    return TopicChanges.update(
-        edit,
+    Topic settings =
+        change.hasSettings()
+            ? change.getSettings()
+            : Topic.newBuilder().setConfig(topic.config()).putAllLabels(topic.labels()).build();
+    UpdateTopic.Builder update =
         UpdateTopic.newBuilder()
             .setTopic(topic.name())
             .setExpectedRevision(change.getExpectedRevision())
-            .setConfig(topic.config().toBuilder().setMirroredFrom(origin))
-            .putAllLabels(topic.labels())
-            .build());
+            .setConfig(settings.getConfig().toBuilder().setMirroredFrom(origin))
+            .putAllLabels(settings.getLabelsMap());
+    if (settings.hasSources()) {
+      update.setSources(settings.getSources());
+    }
+    return TopicChanges.update(edit, update.build());
   }
 }

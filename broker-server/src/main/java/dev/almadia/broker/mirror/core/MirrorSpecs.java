@@ -14,9 +14,11 @@ import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.SetTopicMirror;
 import dev.almadia.internal.v1.StoredMirror;
+import dev.almadia.internal.v1.UpdateTopic;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorOrigin;
+import dev.almadia.v1.Topic;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -197,5 +199,17 @@ public final class MirrorSpecs {
                 .setExpectedRevision(topic.revision())
                 .setOrigin(originOf.apply(topic)));
     return MetadataCommand.newBuilder().setTimeMs(nowMs).setSetTopicMirror(set).build();
+  }
+
+  /** Adds an update's settings to a command that changes the origin of one topic. */
+  public static MetadataCommand withSettings(MetadataCommand setOrigin, UpdateTopic update) {
+    MetadataCommand.Builder both = setOrigin.toBuilder();
+    Topic.Builder settings =
+        both.getSetTopicMirrorBuilder().getTopicsBuilder(0).getSettingsBuilder();
+    settings.setConfig(update.getConfig()).putAllLabels(update.getLabelsMap());
+    if (update.hasSources()) {
+      settings.setSources(update.getSources());
+    }
+    return both.build();
   }
 }

@@ -129,6 +129,8 @@ public enum Feature {
   COMPRESSED_CATALOGS("compressed-catalogs", 5),
   /** The manifest of a long list names pages, which hold most of its segments. */
   MANIFEST_PAGES("manifest-pages", 5),
+  /** A mirror adopts a topic and gives it the source's settings in one command. */
+  ADOPTED_SETTINGS("adopted-settings", 5),
   /** A broker registers the address of each of its Kafka listeners. */
   KAFKA_LISTENERS("kafka-listeners", 5),
   /** The cluster has defaults for new topics, and a topic remembers which of them it took. */

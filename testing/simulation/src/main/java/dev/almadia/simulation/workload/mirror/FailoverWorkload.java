@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.mirror;
 
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimRandom;
@@ -11,11 +12,13 @@ import dev.almadia.v1.DeleteMirrorRequest;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorServiceGrpc;
 import dev.almadia.v1.PromoteTopicsRequest;
+import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.UpdateMirrorRequest;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -81,7 +84,11 @@ public final class FailoverWorkload implements Workload {
     site.cluster
         .world()
         .invariants()
-        .onCommit((raftGroupId, entry) -> removals.committed(raftGroupId));
+        .onCommit(
+            (raftGroupId, entry) -> {
+              removals.committed(raftGroupId);
+              checkSettings();
+            });
     if (!site.begin(mirror())) {
       return null;
     }
@@ -182,11 +189,30 @@ public final class FailoverWorkload implements Workload {
     }
   }
 
-  /** A mirror cannot keep to settings that it has never read. */
   private boolean isFollowing() {
-    return allLogs(copy -> copy.state.getOn())
-        && source.names().stream()
-            .allMatch(name -> TopicComparison.hasSettings(site.topic(name), source));
+    return allLogs(copy -> copy.state.getOn());
+  }
+
+  /** A forced promotion can come at any time. The model changes only its limit on batches. */
+  private void checkSettings() {
+    for (String name : source.names()) {
+      TopicImage topic = site.cluster.image().topic(name);
+      if (topic != null
+          && topic.isMirrored()
+          && topic.origin().getSourceUuid().equals(source.topic(name).id)
+          && !fixedSettings(topic.config()).equals(fixedSettings(source.topic(name).config))) {
+        site.world
+            .responseChecks()
+            .broken(
+                "G18",
+                "a topic has the source's settings from its adoption on",
+                name + " has " + fixedSettings(topic.config()));
+      }
+    }
+  }
+
+  private Map<String, String> fixedSettings(TopicConfig config) {
+    return SourceSettings.shown(config.toBuilder().clearMaxBatchBytes().build(), source.kind);
   }
 
   private boolean allLogs(Predicate<CopyLedger> holds) {

@@ -51,7 +51,7 @@ final class TopicComparison {
     original = site.source.topic(name);
   }
 
-  static boolean hasSettings(TopicImage topic, SourceModel source) {
+  private static boolean hasSettings(TopicImage topic, SourceModel source) {
     return SourceSettings.shown(topic.config(), source.kind)
         .equals(SourceSettings.shown(source.topic(topic.name()).config, source.kind));
   }
