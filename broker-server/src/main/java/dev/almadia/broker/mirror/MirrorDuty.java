@@ -7,6 +7,7 @@ import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.partition.core.mirror.EqualPages;
 import dev.almadia.broker.partition.core.mirror.FetchPlan;
 import dev.almadia.broker.partition.core.mirror.MirrorEntry;
 import dev.almadia.broker.partition.core.mirror.RecordPrint;
@@ -40,6 +41,7 @@ final class MirrorDuty implements LeaderDuties.Duty {
 
   final long raftGroupId;
   final long term;
+  final EqualPages equalPages = new EqualPages();
   private final BrokerContext broker;
   private final Partition partition;
   private final MirrorFetchers fetchers;
@@ -203,7 +205,8 @@ final class MirrorDuty implements LeaderDuties.Duty {
   /** Lends the plan to one fetch. The duty does not touch it before {@link #endFetch}. */
   FetchPlan beginFetch() {
     isFetching = true;
-    return Objects.requireNonNull(plan);
+    Objects.requireNonNull(plan).noteEqual(equalPages.provenEnd());
+    return plan;
   }
 
   /** Appends a step's entries, unless the plan was dropped meanwhile. */
@@ -296,6 +299,7 @@ final class MirrorDuty implements LeaderDuties.Duty {
             .setTerm(term)
             .setState(state)
             .setVerified(isVerified)
+            .setClearsTombstoneRisk(true)
             .setWasCompacted(
                 topic().isMirrored()
                     && !TopicCompaction.isOn(topic().config())

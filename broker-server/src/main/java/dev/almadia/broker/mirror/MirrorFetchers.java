@@ -9,6 +9,7 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderDuties;
 import dev.almadia.internal.v1.ReportMirrorResponse;
 import dev.almadia.raft.shard.GroupView;
+import dev.almadia.v1.VerifyMirrorResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -124,6 +125,14 @@ final class MirrorFetchers implements LeaderDuties.Owner<MirrorDuty>, AutoClosea
     if (records > 0) {
       broker.measurements().traffic().written(topic, records, bytes);
       meters.copied(topic, bytes);
+    }
+  }
+
+  /** Tells a partition's duty about a page that was compared with the source. */
+  void compared(long raftGroupId, long fromOffset, VerifyMirrorResponse page) {
+    MirrorDuty duty = open.get(raftGroupId);
+    if (duty != null) {
+      duty.equalPages.add(fromOffset, page);
     }
   }
 

@@ -68,7 +68,7 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
             contents.schemas());
     controller = new MirrorController(context);
     admin = new MirrorAdmin(context, controller);
-    verifier = new MirrorVerifier(leaders, parts.partitions(), sources);
+    verifier = new MirrorVerifier(leaders, context);
   }
 
   /**

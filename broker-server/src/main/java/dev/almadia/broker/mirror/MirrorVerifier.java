@@ -19,6 +19,7 @@ import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.Scan;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.core.Route;
@@ -47,12 +48,14 @@ final class MirrorVerifier {
   private final BrokerContext broker;
   private final LocalPartitions partitions;
   private final Sources sources;
+  private final MirrorContext context;
 
-  MirrorVerifier(Leaders leaders, LocalPartitions partitions, Sources sources) {
+  MirrorVerifier(Leaders leaders, MirrorContext context) {
     this.leaders = leaders;
     this.broker = leaders.broker();
-    this.partitions = partitions;
-    this.sources = sources;
+    this.partitions = context.parts().partitions();
+    this.sources = context.sources();
+    this.context = context;
   }
 
   CompletableFuture<VerifyMirrorResponse> verify(VerifyMirrorRequest request, CallContext call) {
@@ -114,7 +117,15 @@ final class MirrorVerifier {
                             return read(
                                     partition, view, end, description.topics().get(topic.name()))
                                 .thenApply(page -> page.setEndOffset(end).build());
-                          }));
+                          }))
+          .thenCompose(page -> Async.startOn(context.timer(), () -> note(leader, page)));
+    }
+
+    /** Timer thread only. */
+    private CompletableFuture<VerifyMirrorResponse> note(
+        Route.Local leader, VerifyMirrorResponse page) {
+      context.fetchers().compared(leader.raftGroupId(), request.getFromOffset(), page);
+      return CompletableFuture.completedFuture(page);
     }
 
     private CompletableFuture<VerifyMirrorResponse.Builder> read(

@@ -39,6 +39,19 @@ final class CopyWait {
           .collect(Collectors.toSet());
     }
 
+    /** The gaps that end when a comparison of the records finds no difference. */
+    List<MirrorGap> doubts() {
+      return gaps.stream()
+          .filter(gap -> gap.getNote().getCode().equals("TOMBSTONES_AT_RISK"))
+          .toList();
+    }
+
+    Result withoutDoubts() {
+      List<MirrorGap> others = new ArrayList<>(gaps);
+      others.removeAll(doubts());
+      return new Result(described, others);
+    }
+
     boolean isBlocked() {
       return !blocked().isEmpty();
     }

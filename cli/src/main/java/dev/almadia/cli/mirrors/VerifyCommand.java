@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -30,6 +31,9 @@ import picocli.CommandLine.Parameters;
     },
     footer = {"  almadia mirrors verify old", "  almadia mirrors verify old orders", ""})
 final class VerifyCommand extends MirrorCommand {
+  /** A partition's leader stores the outcome of a comparison after its next fetch. */
+  private static final Duration CLEARING = Duration.ofSeconds(15);
+
   @Parameters(index = "1..*", paramLabel = "TOPIC", description = "Names of topics (default: all)")
   private List<String> topics = new ArrayList<>();
 
@@ -49,20 +53,7 @@ final class VerifyCommand extends MirrorCommand {
   public Integer call() throws InterruptedException {
     CopyWait.Result copy;
     try (AlmadiaClient client = connectForSource()) {
-      copy =
-          CopyWait.until(
-              client.mirrors(),
-              requestOf(topics, false),
-              (last, waited) -> !last.mayImprove() || waited.compareTo(limit) >= 0);
-      Set<String> lacking =
-          copy.gaps().stream().map(MirrorGap::getTopic).collect(Collectors.toSet());
-      // A gap without a topic concerns them all, and so may one that the answer had no room for.
-      boolean mayAllLack =
-          lacking.contains("")
-              || (!lacking.isEmpty() && copy.described().getCompleteness().getOmitted() > 0);
-      for (MirrorTopic topic : copy.described().getTopicsList()) {
-        compare(client, topic, !mayAllLack && !lacking.contains(topic.getTopic()));
-      }
+      copy = compareAll(client);
     }
     JsonObject tree = new JsonObject();
     tree.add("partitions", results);
@@ -90,6 +81,40 @@ final class VerifyCommand extends MirrorCommand {
               + " whose successors are not here; verify again when the mirror has caught up");
     }
     return ExitCode.OK;
+  }
+
+  /** Compares the records, and returns what the copy lacks besides. */
+  private CopyWait.Result compareAll(AlmadiaClient client) throws InterruptedException {
+    CopyWait.Result before =
+        CopyWait.until(
+            client.mirrors(),
+            requestOf(topics, false),
+            (last, waited) -> !last.withoutDoubts().mayImprove() || waited.compareTo(limit) >= 0);
+    CopyWait.Result copy = before.withoutDoubts();
+    Set<String> lacking = copy.gaps().stream().map(MirrorGap::getTopic).collect(Collectors.toSet());
+    // A gap without a topic concerns them all, and so may one that the answer had no room for.
+    boolean mayAllLack =
+        lacking.contains("")
+            || (!lacking.isEmpty() && copy.described().getCompleteness().getOmitted() > 0);
+    for (MirrorTopic topic : copy.described().getTopicsList()) {
+      compare(client, topic, !mayAllLack && !lacking.contains(topic.getTopic()));
+    }
+    return before.doubts().isEmpty() || !differences.isEmpty() || undecided > 0
+        ? copy
+        : awaitClearing(client, copy);
+  }
+
+  /** Waits until the brokers no longer suspect missing tombstones, and keeps the other gaps. */
+  private CopyWait.Result awaitClearing(AlmadiaClient client, CopyWait.Result compared)
+      throws InterruptedException {
+    CopyWait.Result after =
+        CopyWait.until(
+            client.mirrors(),
+            requestOf(topics, false),
+            (last, waited) -> last.doubts().isEmpty() || waited.compareTo(CLEARING) >= 0);
+    return new CopyWait.Result(
+        after.described(),
+        Stream.concat(compared.gaps().stream(), after.doubts().stream()).toList());
   }
 
   private void compare(AlmadiaClient client, MirrorTopic topic, boolean isComplete) {

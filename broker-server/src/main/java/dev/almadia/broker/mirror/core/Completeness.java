@@ -20,6 +20,7 @@ import dev.almadia.v1.MirrorCompleteness;
 import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.MirrorNote;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -241,6 +242,7 @@ public record Completeness(
                   + topic.partitions().size()
                   + " here"));
     }
+    boolean needsVerify = false;
     for (int number = 0; number < topic.partitions().size(); number++) {
       MirrorReport report = facts.reports.current(topic, number);
       MirrorNote lack =
@@ -251,6 +253,7 @@ public record Completeness(
         add.accept(MirrorStatus.ofPartition(number, lack));
       }
       if (report != null) {
+        needsVerify |= report.getState().getMayLackTombstones() && report.getClearsTombstoneRisk();
         for (MirrorNote loss : MirrorStatus.lossesOf(report)) {
           add.accept(MirrorStatus.ofPartition(number, loss));
         }
@@ -260,7 +263,20 @@ public record Completeness(
     if (transaction != null && standard == Standard.EXACT) {
       add.accept(MirrorCode.OPEN_TRANSACTION.note(transaction));
     }
-    return notes.values().stream().map(note -> MirrorGaps.of(name, note)).toList();
+    return gapsOf(name, notes.values(), needsVerify);
+  }
+
+  /** Tombstones that may be missing block only a copy that a comparison can clear. */
+  private static List<MirrorGap> gapsOf(
+      String topic, Collection<MirrorNote> notes, boolean needsVerify) {
+    return notes.stream()
+        .map(
+            note ->
+                needsVerify && MirrorCode.TOMBSTONES_AT_RISK.isOf(note)
+                    ? MirrorCode.TOMBSTONES_AT_RISK.gap(
+                        MIRROR_GAP_KIND_BLOCKED, topic, note.getMessage())
+                    : MirrorGaps.of(topic, note))
+        .toList();
   }
 
   private static @Nullable MirrorNote lackOf(

@@ -136,7 +136,7 @@ public final class MirrorStatus {
     if (state.getMayLackTombstones()) {
       notes.add(
           MirrorCode.TOMBSTONES_AT_RISK.note(
-              "it lagged by more than delete.retention.ms; 'almadia mirrors verify' finds keys that should be gone"));
+              "it lagged by more than delete.retention.ms; run 'almadia mirrors verify', which finds keys that should be gone, or ends this note"));
     }
     if (report.getWasCompacted()) {
       notes.add(

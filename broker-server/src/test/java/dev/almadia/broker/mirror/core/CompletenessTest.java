@@ -159,6 +159,16 @@ class CompletenessTest {
   }
 
   @Test
+  void tombstonesAtRiskBlockACopyIfItsLeaderCanClearThem() {
+    report.getStateBuilder().setMayLackTombstones(true);
+    assertFirstGap(RECENT, "LEFT_OUT", "mirrors verify");
+
+    report.setClearsTombstoneRisk(true);
+    assertFirstGap(RECENT, "BLOCKED", "mirrors verify");
+    assertThat(findingAfter(0)).isEqualTo("MIRROR_DIFFERS");
+  }
+
+  @Test
   void onlyAPromotedTopicNeedsNoSource() {
     failure = MirrorCode.SOURCE_UNREACHABLE.note("it is gone");
     assertFirstGap(RECENT, "BEHIND", "it is gone");

@@ -69,11 +69,11 @@ public final class MirrorFindings {
     String what =
         "is incomplete: "
             + (topic.isEmpty() || !gap.getGroup().isEmpty() ? note.getCode() : note.getMessage());
-    if (gap.getKind() == MirrorGapKind.MIRROR_GAP_KIND_BLOCKED) {
-      return finding("MIRROR_STOPPED", mirror, topic, what);
-    }
     if (MirrorCode.isLoss(note)) {
       return finding("MIRROR_DIFFERS", mirror, topic, "may differ at " + note.getMessage());
+    }
+    if (gap.getKind() == MirrorGapKind.MIRROR_GAP_KIND_BLOCKED) {
+      return finding("MIRROR_STOPPED", mirror, topic, what);
     }
     return gap.getKind() == MirrorGapKind.MIRROR_GAP_KIND_BEHIND && lastedMs > INCOMPLETE_MS_MAX
         ? finding("MIRROR_LAGGING", mirror, topic, what)

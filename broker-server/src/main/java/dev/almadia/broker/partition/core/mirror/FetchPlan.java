@@ -65,11 +65,25 @@ public final class FetchPlan {
    */
   private boolean probesEnd;
 
+  /** No gap from this offset on may have held a tombstone. */
+  private long riskEnd;
+
   private MirrorNote note = NONE;
 
   public FetchPlan(MirrorState applied) {
     written = applied;
     state = applied.toBuilder();
+    riskEnd = applied.getCopiedOffset();
+  }
+
+  /**
+   * Takes note of {@link EqualPages#provenEnd}. A comparison that began after the last risky gap
+   * would have found a key whose tombstone is missing.
+   */
+  public void noteEqual(long provenEnd) {
+    if (provenEnd >= riskEnd) {
+      state.setMayLackTombstones(false);
+    }
   }
 
   /** The offset to fetch. */
@@ -198,6 +212,7 @@ public final class FetchPlan {
         TopicCompaction.isOn(config) && askedMs - behindSinceMs > config.getCompactionDeletesMs();
     MirrorEntries made = new MirrorEntries(records, state, isLate && fromOffset > 0);
     long end = state.getCopiedOffset();
+    riskEnd = made.hasRiskyGap() ? end : riskEnd;
     String problem = made.problem();
     if (range.end() < end) {
       note = behind(range);
@@ -267,6 +282,7 @@ public final class FetchPlan {
   private boolean needsEntry(MirrorState now) {
     return now.getStartOffset() != written.getStartOffset()
         || now.getDiverged() != written.getDiverged()
+        || now.getMayLackTombstones() != written.getMayLackTombstones()
         || (now.getSourceEndOffset() != written.getSourceEndOffset()
             && Math.abs(now.getSeenMs() - written.getSeenMs()) >= NOTE_END_MS);
   }

@@ -43,6 +43,7 @@ final class MirrorEntries {
   /** The offsets before the run that a promotion of the source has left unused. */
   private long skippedOffsets;
 
+  private boolean hasRiskyGap;
   private @Nullable String problem;
 
   /** A checked batch. */
@@ -119,6 +120,11 @@ final class MirrorEntries {
     }
   }
 
+  /** Whether one of these entries has a gap that may have held a tombstone. */
+  boolean hasRiskyGap() {
+    return hasRiskyGap;
+  }
+
   List<MirrorEntry> entries() {
     return entries;
   }
@@ -193,6 +199,7 @@ final class MirrorEntries {
   private void advance(long endOffset, int records) {
     if (mayHaveMissedTombstones && endOffset - state.getCopiedOffset() > records + skippedOffsets) {
       state.setMayLackTombstones(true);
+      hasRiskyGap = true;
     }
     skippedOffsets = 0;
     state.setCopiedOffset(endOffset);

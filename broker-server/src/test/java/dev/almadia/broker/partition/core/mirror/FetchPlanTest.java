@@ -130,6 +130,22 @@ class FetchPlanTest {
   }
 
   @Test
+  void onlyAComparisonFromAfterTheLastRiskyGapClearsIt() {
+    config = COMPACTED;
+    nowMs += 60_000;
+    take(records("first", 0, 9, batch("a", 5)));
+    take(records("first", 0, 9, batch("a", 8)));
+
+    plan.noteEqual(6);
+    take(records("first", 0, 9));
+    assertThat(logged.getMayLackTombstones()).isTrue();
+
+    plan.noteEqual(9);
+    take(records("first", 0, 9));
+    assertThat(logged.getMayLackTombstones()).isFalse();
+  }
+
+  @Test
   void retentionThatOvertakesMovesStartAndEndInOneEntry() {
     take(new Fetched.OutOfRange(new SourceRange(10, 10, 10)));
     assertThat(plan.offset()).isEqualTo(10);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.mirror;
 
-import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.StoredMirror;
@@ -14,7 +13,9 @@ import dev.almadia.v1.ListSchemasRequest;
 import dev.almadia.v1.MirrorCompleteness;
 import dev.almadia.v1.MirrorServiceGrpc;
 import dev.almadia.v1.SchemaServiceGrpc;
+import dev.almadia.v1.VerifyMirrorRequest;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,6 +33,7 @@ final class CompletenessCheck {
 
   private final CopySite site;
   private final String mirror;
+  private final Set<CopyLedger> verifying = new HashSet<>();
   private String latest = "no answer";
   private String refusal = "none";
 
@@ -87,6 +89,7 @@ final class CompletenessCheck {
   }
 
   private void ask(List<String> named, Consumer<Verdicts> judged) {
+    verifyDoubts();
     long askedMs = site.source.clock.nowMs();
     MetadataImage before = site.cluster.image();
     var request =
@@ -106,6 +109,39 @@ final class CompletenessCheck {
                   }
                 }),
         problem -> refusal = problem.toString());
+  }
+
+  /** Compares the partitions that may lack tombstones, as their note tells an operator to. */
+  private void verifyDoubts() {
+    for (CopyLedger copy : site.copies()) {
+      if (copy.state.getOn() && copy.state.getMayLackTombstones() && verifying.add(copy)) {
+        verify(copy, 0);
+      }
+    }
+  }
+
+  private void verify(CopyLedger copy, long fromOffset) {
+    var request =
+        VerifyMirrorRequest.newBuilder()
+            .setMirror(mirror)
+            .setTopic(copy.topic)
+            .setPartition(copy.partition)
+            .setFromOffset(fromOffset);
+    site.call(
+        MirrorServiceGrpc.getVerifyMirrorMethod(),
+        request.build(),
+        CopySite.CALL_MILLIS,
+        page -> {
+          if (page.getDifference().isEmpty() && page.getNextOffset() < page.getEndOffset()) {
+            verify(copy, page.getNextOffset());
+          } else {
+            verifying.remove(copy);
+            site.world
+                .counts()
+                .add("doubted copy", page.getDifference().isEmpty() ? "equal" : "different");
+          }
+        },
+        problem -> verifying.remove(copy));
   }
 
   /** A topic that is copied anew has another id, and an earlier answer says nothing about it. */
@@ -154,13 +190,7 @@ final class CompletenessCheck {
         seen -> {
           if (original.equals(site.source.topic(topic))) {
             List<TopicComparison.Difference> differences =
-                new TopicComparison(site, topic, 0)
-                    .run(
-                        seen,
-                        code ->
-                            code != MirrorCode.TOMBSTONES_AT_RISK
-                                || site.copiesOf(topic).stream()
-                                    .anyMatch(copy -> copy.state.getMayLackTombstones()));
+                new TopicComparison(site, topic, 0).run(seen, code -> true);
             if (hadStaged || !differences.isEmpty()) {
               site.world
                   .responseChecks()

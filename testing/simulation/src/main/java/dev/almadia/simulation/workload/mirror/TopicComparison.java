@@ -60,8 +60,7 @@ final class TopicComparison {
    * Compares.
    *
    * @param named the codes with which the mirror names what it leaves out. Those excuse only what
-   *     no mirror can know: whether a gap held a tombstone, and whether the source ever had an
-   *     adopted queue
+   *     no mirror can know: whether the source ever had an adopted queue
    */
   List<Difference> run(Seen seen, Predicate<MirrorCode> named) {
     TopicImage topic = site.cluster.image().topic(name);
@@ -89,7 +88,7 @@ final class TopicComparison {
       if (copy == null || !copy.original.equals(original)) {
         add("has a log that does not follow yet", NEVER, false);
       } else {
-        compareLog(copy, named.test(MirrorCode.TOMBSTONES_AT_RISK));
+        compareLog(copy);
       }
     }
     return found;
@@ -149,7 +148,7 @@ final class TopicComparison {
     }
   }
 
-  private void compareLog(CopyLedger copy, boolean warnsOfTombstones) {
+  private void compareLog(CopyLedger copy) {
     SourceLog source = copy.source;
     RecordLedger records = copy.log.records();
     long end = copy.state.getCopiedOffset();
@@ -173,8 +172,7 @@ final class TopicComparison {
         equal.add(item.offset);
       } else if (!item.isCompacted) {
         missing = item;
-      } else if (!warnsOfTombstones
-          && !item.isMarker()
+      } else if (!item.isMarker()
           && !item.isAborted()
           && !item.record.hasValue()
           && end == source.end()
