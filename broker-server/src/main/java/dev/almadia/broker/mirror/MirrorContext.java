@@ -35,14 +35,21 @@ import java.util.stream.Collectors;
 /** What the parts of this package share, and their questions to all brokers. Timer thread only. */
 record MirrorContext(
     ControlParts parts,
-    GroupCalls groups,
+    MirrorServices.Contents contents,
     Sources sources,
-    MirrorFetchers fetchers,
-    Supplier<SchemaCopier.Target> schemas) {
+    MirrorFetchers fetchers) {
   private static final long REPORT_MS = 3_000;
 
   ControlContext broker() {
     return parts.context();
+  }
+
+  GroupCalls groups() {
+    return contents.groups();
+  }
+
+  Supplier<SchemaCopier.Target> schemas() {
+    return contents.schemas();
   }
 
   MetadataImage image() {

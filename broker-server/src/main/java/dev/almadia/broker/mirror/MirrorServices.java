@@ -16,6 +16,7 @@ import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerMirrorServiceGrpc;
+import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.StoredMirror;
 import dev.almadia.v1.ListMirrorsResponse;
 import dev.almadia.v1.Mirror;
@@ -23,6 +24,8 @@ import dev.almadia.v1.MirrorServiceGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -37,7 +40,10 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
   private static final long CALL_MS = PromotionGate.WAIT_MS_MAX + 60_000;
 
   /** What mirrors copy into, besides topics. */
-  public record Contents(GroupCalls groups, Supplier<SchemaCopier.Target> schemas) {}
+  public record Contents(
+      GroupCalls groups,
+      Function<List<LaneName>, CompletableFuture<Map<LaneName, Long>>> oldestOffsets,
+      Supplier<SchemaCopier.Target> schemas) {}
 
   private final MirrorContext context;
   private final MirrorController controller;
@@ -62,10 +68,9 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
     context =
         new MirrorContext(
             parts,
-            contents.groups(),
+            contents,
             sources,
-            new MirrorFetchers(parts.context(), parts.partitions(), sources, heldBytesMax),
-            contents.schemas());
+            new MirrorFetchers(parts.context(), parts.partitions(), sources, heldBytesMax));
     controller = new MirrorController(context);
     admin = new MirrorAdmin(context, controller);
     verifier = new MirrorVerifier(leaders, context);

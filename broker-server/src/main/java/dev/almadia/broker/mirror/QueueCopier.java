@@ -19,6 +19,7 @@ import dev.almadia.broker.mirror.core.SourceQueues;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Cleanup;
+import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.ErrorReason;
@@ -254,6 +255,26 @@ final class QueueCopier implements Copier {
     }
 
     private CompletableFuture<Void> copyGroup(String name, MirrorReports reports) {
+      List<LaneName> lanes = new ArrayList<>();
+      MetadataImage image = context.image();
+      StoredQueueGroup group =
+          image.queueGroups().getOrDefault(name, StoredQueueGroup.getDefaultInstance());
+      for (QueueImage queue : QueueImage.of(image, group)) {
+        if (mirror.getWhole()
+            && topics.containsKey(queue.topic().name())
+            && QueuePlan.hasEarlierWork(queue)) {
+          queue.topic().partitions().forEach(one -> lanes.add(queue.lane(one.partition())));
+        }
+      }
+      return lanes.isEmpty()
+          ? follow(name, reports, Map.of())
+          : context
+              .await(context.contents().oldestOffsets().apply(lanes))
+              .thenCompose(offsets -> follow(name, reports, offsets));
+    }
+
+    private CompletableFuture<Void> follow(
+        String name, MirrorReports reports, Map<LaneName, Long> oldestOffsets) {
       MetadataImage image = context.image();
       Decision<SourceQueues> answer = Objects.requireNonNull(answers.get(name));
       QueuePlan plan =
@@ -270,7 +291,7 @@ final class QueueCopier implements Copier {
               Async.ifAccepted(
                   answer,
                   read ->
-                      plan.follow(reports)
+                      plan.follow(reports, oldestOffsets)
                           .map(this::store)
                           .orElse(CompletableFuture.completedFuture(image))))
           .thenAccept(

@@ -229,7 +229,9 @@ public final class BrokerServices implements AutoCloseable {
 
   private MirrorServices.Contents mirroredContents(RunningBroker running) {
     return new MirrorServices.Contents(
-        groups.calls(), () -> new SchemaMirror(running, schemas.log())::copy);
+        groups.calls(),
+        queues::oldestOffsets,
+        () -> new SchemaMirror(running, schemas.log())::copy);
   }
 
   private static ControlParts controlParts(BrokerConfig config, RunningBroker running) {

@@ -49,6 +49,20 @@ class MirroredQueuesTest {
   }
 
   @Test
+  void aFailBackDoesNotRepeatJobsThatOnlyThePrimaryHasRun() {
+    mirrorAfterFirstJob("stale");
+    standby.out("mirrors promote stale --all --force --skip 1000 --yes");
+    assertThat(work(primary, "stale", 1)).containsExactly(1L);
+
+    standby.out("mirrors delete stale");
+    primary.out("mirrors create stale --topics stale --adopt --from " + standby.kafka);
+    primary.catchUp("stale");
+    primary.catchUp("stale");
+
+    assertThat(work(primary, "stale", 1)).containsExactly(2L);
+  }
+
+  @Test
   void anIdleQueueFollowsWithoutAlarmsUntilItsFirstLease() {
     mirrorAfterFirstJob("idle");
     QueueInfo idle = standby.client.admin().queues().get("idle").getQueues(0);

@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.codec.text.ShellWords;
+import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.MirrorReport;
 import dev.almadia.internal.v1.QueueOrigin;
@@ -57,6 +58,8 @@ public final class QueuePlan {
   /** The topics that the group reads on the source. */
   private final Set<String> read = new TreeSet<>();
 
+  private Map<LaneName, Long> oldestOffsets = Map.of();
+
   private final List<MirrorGap> gaps = new ArrayList<>();
   private final MirrorGroup.Builder status;
 
@@ -87,8 +90,11 @@ public final class QueuePlan {
    * Returns the command that brings the group up to date, if it needs one. Call it once.
    *
    * @param reports from before the source's answer, so that it covers all their records
+   * @param oldestOffsets of the lanes here that have {@linkplain #hasEarlierWork earlier work}
    */
-  public Optional<MetadataCommand> follow(MirrorReports reports) {
+  public Optional<MetadataCommand> follow(
+      MirrorReports reports, Map<LaneName, Long> oldestOffsets) {
+    this.oldestOffsets = oldestOffsets;
     raise(MirrorGroupState.MIRROR_GROUP_STATE_READY, "it continues at its oldest unfinished job");
     Map<String, StoredQueue> queues = new TreeMap<>();
     for (QueueImage old : QueueImage.of(image, before)) {
@@ -142,21 +148,7 @@ public final class QueuePlan {
     QueueImage old = QueueImage.find(image, name, topic.name());
     boolean runsThere = info.getWorkerCount() + info.getStats().getLeased() > 0;
     if (old != null && old.origin().getUsed()) {
-      raise(
-          MirrorGroupState.MIRROR_GROUP_STATE_MOVED,
-          "it has its own position in '" + topic.name() + "' here" + toFollowAgain());
-      if (topic.isMirrored() && hasPassed(info, old.starts())) {
-        gap(
-            LEFT_OUT,
-            topic.name(),
-            "it has run here, so it is no longer mirrored, and jobs that the source has finished since may run twice"
-                + toFollowAgain());
-      } else if (topic.isMirrored() && runsThere) {
-        gap(
-            LEFT_OUT,
-            topic.name(),
-            "it has run here, and the source has heard from its workers lately; stop those, or jobs run twice");
-      }
+      noteUsed(old, info, runsThere);
       return Optional.empty();
     }
     if (runsThere) {
@@ -173,12 +165,18 @@ public final class QueuePlan {
     int behind = 0;
     boolean isRecent = true;
     boolean startsAtEnd = false;
+    boolean isAhead = false;
     for (int number = 0; number < topic.partitions().size(); number++) {
       QueuePartition there = partitions.getOrDefault(number, QueuePartition.getDefaultInstance());
       QueueStart kept = copy == null ? QueueStart.getDefaultInstance() : copy.start(number);
       MirrorReport report = reports.current(topic, number);
       OptionalLong found = offsetOf(there, report, kept);
-      long offset = found.orElse(kept.getOffset());
+      long own =
+          found.isPresent() && report != null
+              ? Math.min(ownOffset(old, number, there), report.getState().getCopiedOffset())
+              : 0;
+      long offset = Math.max(own, found.orElse(kept.getOffset()));
+      isAhead |= own > Math.max(0, there.getOldestOffset());
       queue.addStarts(
           offset == kept.getOffset() ? kept : QueueStart.newBuilder().setOffset(offset).build());
       startsAtEnd |= there.getOldestOffset() == SourceQueues.LATEST && offset > 0;
@@ -193,6 +191,12 @@ public final class QueuePlan {
           LEFT_OUT,
           topic.name(),
           "Kafka shows no position in a partition before the first acknowledgement, so it may skip jobs that are older than its copy; stop its workers there, or use 'almadia queues seek' here");
+    }
+    if (isAhead) {
+      gap(
+          LEFT_OUT,
+          topic.name(),
+          "it got further here before the adoption, and keeps that position until the source runs a job; to repeat jobs, use 'almadia queues seek' here");
     }
     if (unknown + behind > 0) {
       String why =
@@ -210,6 +214,49 @@ public final class QueuePlan {
             || partitions.values().stream()
                 .anyMatch(one -> one.getOldestOffset() == SourceQueues.LATEST);
     return copy == null && unknown > 0 && needsAll ? Optional.empty() : Optional.of(queue.build());
+  }
+
+  private void noteUsed(QueueImage old, QueueInfo info, boolean runsThere) {
+    TopicImage topic = old.topic();
+    raise(
+        MirrorGroupState.MIRROR_GROUP_STATE_MOVED,
+        "it has its own position in '" + topic.name() + "' here" + toFollowAgain());
+    if (topic.isMirrored() && hasPassed(info, old.starts())) {
+      gap(
+          LEFT_OUT,
+          topic.name(),
+          "it has run here, so it is no longer mirrored, and jobs that the source has finished since may run twice"
+              + toFollowAgain());
+    } else if (topic.isMirrored() && runsThere) {
+      gap(
+          LEFT_OUT,
+          topic.name(),
+          "it has run here, and the source has heard from its workers lately; stop those, or jobs run twice");
+    }
+  }
+
+  /**
+   * The position that a partition keeps against a lower one of the source; 0 if it has none. After
+   * a failover, the source may have only a stale copy of what the queue did here. The source's
+   * position counts once it has delivered a job there, or its group has changed, as by a seek.
+   */
+  private long ownOffset(@Nullable QueueImage old, int number, QueuePartition there) {
+    if (old == null
+        || old.topic().origin().getAdoptedMs() == 0
+        || sourceRevision == 0
+        || there.getStats().getDeliveries() > 0) {
+      return 0;
+    }
+    long start = old.start(number).getOffset();
+    if (hasEarlierWork(old)) {
+      return oldestOffsets.getOrDefault(old.lane(number), start);
+    }
+    return old.isCopy() && old.origin().getSourceRevision() == sourceRevision ? start : 0;
+  }
+
+  /** Whether the queue is still as the adoption of its topic has found it. */
+  public static boolean hasEarlierWork(QueueImage queue) {
+    return queue.isAdopted() && queue.queue().getId() < queue.topic().origin().getRevision();
   }
 
   private static boolean hasPassed(QueueInfo there, List<QueueStart> starts) {

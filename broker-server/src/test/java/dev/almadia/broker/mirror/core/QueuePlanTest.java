@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.MirrorReport;
 import dev.almadia.internal.v1.MirrorState;
@@ -36,6 +37,7 @@ class QueuePlanTest {
       Images.with(Images.with(Images.brokers(1), "jobs", 1, 1), "dead", 1, 1);
   private long copiedOffset = 10;
   private long lagMs;
+  private Map<LaneName, Long> oldestOffsets = Map.of();
   private boolean isVerified = true;
   private Compared compared;
 
@@ -51,6 +53,7 @@ class QueuePlanTest {
     assertThat(state()).isEqualTo(MirrorGroupState.MIRROR_GROUP_STATE_READY);
     assertThat(plan()).isEmpty();
 
+    source.setEtag("51");
     there.setOldestOffset(1);
     assertThat(offsetAfterRound()).isEqualTo(1);
   }
@@ -132,6 +135,34 @@ class QueuePlanTest {
     there.setOldestOffset(4);
     round();
     assertThat(queue().start(0).getId()).as("the old progress is dropped").isGreaterThan(usedId);
+  }
+
+  @Test
+  void anAdoptedQueueKeepsItsPositionUntilTheSourceRunsAJob() {
+    adoptAfterWorkUntil(7);
+    assertThat(offsetAfterRound()).isEqualTo(7);
+    assertThat(gapKinds()).containsExactly(MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT);
+    assertThat(plan()).isEmpty();
+
+    there.getStatsBuilder().setDeliveries(1);
+    assertThat(offsetAfterRound()).isEqualTo(4);
+    assertThat(gapKinds()).isEmpty();
+  }
+
+  @Test
+  void aSeekOnTheSourceMovesAnAdoptedQueueBack() {
+    adoptAfterWorkUntil(7);
+    round();
+
+    source.setEtag("51");
+    assertThat(offsetAfterRound()).isEqualTo(4);
+  }
+
+  private void adoptAfterWorkUntil(long offset) {
+    round();
+    put(queue().groupWith(queue().claimed()));
+    adoptBy("second", true);
+    oldestOffsets = Map.of(queue().lane(0), offset);
   }
 
   @Test
@@ -266,7 +297,8 @@ class QueuePlanTest {
     var plan =
         new QueuePlan(
             image, Map.of("jobs", topic), "mail", new SourceQueues(source.build(), false, ""));
-    Optional<MetadataCommand> command = plan.follow(new MirrorReports(List.of(report.build())));
+    Optional<MetadataCommand> command =
+        plan.follow(new MirrorReports(List.of(report.build())), oldestOffsets);
     compared = QueuePlan.compared(Set.of("jobs"), List.of(plan));
     return command;
   }
