@@ -63,6 +63,9 @@ final class QueueCopier implements Copier {
 
   private final MirrorContext context;
 
+  /** The reports of the last round that saw the source's groups. */
+  private MirrorReports earlier = new MirrorReports(List.of());
+
   QueueCopier(MirrorContext context) {
     this.context = context;
   }
@@ -123,15 +126,27 @@ final class QueueCopier implements Copier {
         return CompletableFuture.completedFuture(compared());
       }
       return context
+          .reports(mirror)
+          .thenCompose(this::listAndCopy)
+          .whenComplete(Cleanup.of((compared, thrown) -> memory.close()))
+          .exceptionallyCompose(thrown -> unlisted(Async.errorOf(thrown)));
+    }
+
+    /** The reports come first, so a group that the list lacks begins after their records. */
+    private CompletableFuture<Compared> listAndCopy(MirrorReports reports) {
+      return context
           .await(source.kind())
           .thenCompose(this::list)
           .thenCompose(
               listed ->
                   names.isEmpty()
                       ? CompletableFuture.completedFuture(compared())
-                      : context.reports(mirror).thenCompose(this::copyAll))
-          .whenComplete(Cleanup.of((compared, thrown) -> memory.close()))
-          .exceptionallyCompose(thrown -> unlisted(Async.errorOf(thrown)));
+                      : copyAll(reports))
+          .thenApply(
+              compared -> {
+                earlier = reports;
+                return compared;
+              });
     }
 
     private Compared compared() {
@@ -291,7 +306,7 @@ final class QueueCopier implements Copier {
               Async.ifAccepted(
                   answer,
                   read ->
-                      plan.follow(reports, oldestOffsets)
+                      plan.follow(new QueuePlan.Here(reports, earlier, oldestOffsets))
                           .map(this::store)
                           .orElse(CompletableFuture.completedFuture(image))))
           .thenAccept(

@@ -58,10 +58,18 @@ public final class QueuePlan {
   /** The topics that the group reads on the source. */
   private final Set<String> read = new TreeSet<>();
 
-  private Map<LaneName, Long> oldestOffsets = Map.of();
-
   private final List<MirrorGap> gaps = new ArrayList<>();
   private final MirrorGroup.Builder status;
+
+  /**
+   * What is known of this cluster's partitions.
+   *
+   * @param reports from before the source's answer, so that it covers all their records
+   * @param earlier the same of the previous round
+   * @param oldestOffsets of the lanes that have {@linkplain #hasEarlierWork earlier work}
+   */
+  public record Here(
+      MirrorReports reports, MirrorReports earlier, Map<LaneName, Long> oldestOffsets) {}
 
   /**
    * Begins the plan.
@@ -86,15 +94,8 @@ public final class QueuePlan {
     status = MirrorGroup.newBuilder().setGroup(name).setQueue(true).addAllTopics(read);
   }
 
-  /**
-   * Returns the command that brings the group up to date, if it needs one. Call it once.
-   *
-   * @param reports from before the source's answer, so that it covers all their records
-   * @param oldestOffsets of the lanes here that have {@linkplain #hasEarlierWork earlier work}
-   */
-  public Optional<MetadataCommand> follow(
-      MirrorReports reports, Map<LaneName, Long> oldestOffsets) {
-    this.oldestOffsets = oldestOffsets;
+  /** Returns the command that brings the group up to date, if it needs one. Call it once. */
+  public Optional<MetadataCommand> follow(Here here) {
     raise(MirrorGroupState.MIRROR_GROUP_STATE_READY, "it continues at its oldest unfinished job");
     Map<String, StoredQueue> queues = new TreeMap<>();
     for (QueueImage old : QueueImage.of(image, before)) {
@@ -107,7 +108,7 @@ public final class QueuePlan {
       if (topic != null && !isCurrent(topic)) {
         gap(BEHIND, topic.name(), "its topic has changed during the comparison");
       } else if (topic != null) {
-        copyOf(info, topic, reports).ifPresent(queue -> queues.put(topic.name(), queue));
+        copyOf(info, topic, here).ifPresent(queue -> queues.put(topic.name(), queue));
       }
     }
     StoredQueueGroup.Builder next = before.toBuilder().clearQueues().addAllQueues(queues.values());
@@ -144,7 +145,7 @@ public final class QueuePlan {
   }
 
   /** Empty if the queue stays as it is. */
-  private Optional<StoredQueue> copyOf(QueueInfo info, TopicImage topic, MirrorReports reports) {
+  private Optional<StoredQueue> copyOf(QueueInfo info, TopicImage topic, Here here) {
     QueueImage old = QueueImage.find(image, name, topic.name());
     boolean runsThere = info.getWorkerCount() + info.getStats().getLeased() > 0;
     if (old != null && old.origin().getUsed()) {
@@ -169,35 +170,23 @@ public final class QueuePlan {
     for (int number = 0; number < topic.partitions().size(); number++) {
       QueuePartition there = partitions.getOrDefault(number, QueuePartition.getDefaultInstance());
       QueueStart kept = copy == null ? QueueStart.getDefaultInstance() : copy.start(number);
-      MirrorReport report = reports.current(topic, number);
-      OptionalLong found = offsetOf(there, report, kept);
+      MirrorReport report = here.reports.current(topic, number);
+      OptionalLong found = offsetOf(there, report, here.earlier.current(topic, number), kept);
+      long copiedOffset = report == null ? 0 : report.getState().getCopiedOffset();
       long own =
-          found.isPresent() && report != null
-              ? Math.min(ownOffset(old, number, there), report.getState().getCopiedOffset())
-              : 0;
+          found.isPresent() ? Math.min(ownOffset(old, number, there, here), copiedOffset) : 0;
       long offset = Math.max(own, found.orElse(kept.getOffset()));
       isAhead |= own > Math.max(0, there.getOldestOffset());
       queue.addStarts(
           offset == kept.getOffset() ? kept : QueueStart.newBuilder().setOffset(offset).build());
       startsAtEnd |= there.getOldestOffset() == SourceQueues.LATEST && offset > 0;
       unknown += found.isEmpty() ? 1 : 0;
-      if (topic.isMirrored() && report != null && offset == report.getState().getCopiedOffset()) {
+      if (topic.isMirrored() && report != null && offset == copiedOffset) {
         isRecent &= !lags(report);
         behind += offset < there.getOldestOffset() || lags(report) ? 1 : 0;
       }
     }
-    if (startsAtEnd && info.getWorkerCount() > 0) {
-      gap(
-          LEFT_OUT,
-          topic.name(),
-          "Kafka shows no position in a partition before the first acknowledgement, so it may skip jobs that are older than its copy; stop its workers there, or use 'almadia queues seek' here");
-    }
-    if (isAhead) {
-      gap(
-          LEFT_OUT,
-          topic.name(),
-          "it got further here before the adoption, and keeps that position until the source runs a job; to repeat jobs, use 'almadia queues seek' here");
-    }
+    noteOtherStart(topic, startsAtEnd && info.getWorkerCount() > 0, isAhead);
     if (unknown + behind > 0) {
       String why =
           unknown > 0
@@ -214,6 +203,21 @@ public final class QueuePlan {
             || partitions.values().stream()
                 .anyMatch(one -> one.getOldestOffset() == SourceQueues.LATEST);
     return copy == null && unknown > 0 && needsAll ? Optional.empty() : Optional.of(queue.build());
+  }
+
+  private void noteOtherStart(TopicImage topic, boolean maySkip, boolean isAhead) {
+    if (maySkip) {
+      gap(
+          LEFT_OUT,
+          topic.name(),
+          "Kafka shows no position in a partition before the first acknowledgement, so if it began there before the mirror, it may skip the jobs that it holds; stop its workers there, or use 'almadia queues seek' here");
+    }
+    if (isAhead) {
+      gap(
+          LEFT_OUT,
+          topic.name(),
+          "it got further here before the adoption, and keeps that position until the source runs a job; to repeat jobs, use 'almadia queues seek' here");
+    }
   }
 
   private void noteUsed(QueueImage old, QueueInfo info, boolean runsThere) {
@@ -240,7 +244,7 @@ public final class QueuePlan {
    * a failover, the source may have only a stale copy of what the queue did here. The source's
    * position counts once it has delivered a job there, or its group has changed, as by a seek.
    */
-  private long ownOffset(@Nullable QueueImage old, int number, QueuePartition there) {
+  private long ownOffset(@Nullable QueueImage old, int number, QueuePartition there, Here here) {
     if (old == null
         || old.topic().origin().getAdoptedMs() == 0
         || sourceRevision == 0
@@ -249,7 +253,7 @@ public final class QueuePlan {
     }
     long start = old.start(number).getOffset();
     if (hasEarlierWork(old)) {
-      return oldestOffsets.getOrDefault(old.lane(number), start);
+      return here.oldestOffsets.getOrDefault(old.lane(number), start);
     }
     return old.isCopy() && old.origin().getSourceRevision() == sourceRevision ? start : 0;
   }
@@ -283,7 +287,10 @@ public final class QueuePlan {
    * @param kept the start that the mirror has set before; without an id if it has set none
    */
   private OptionalLong offsetOf(
-      QueuePartition there, @Nullable MirrorReport report, QueueStart kept) {
+      QueuePartition there,
+      @Nullable MirrorReport report,
+      @Nullable MirrorReport earlier,
+      QueueStart kept) {
     if (there.hasFailure()
         || report == null
         || (report.getState().getOn() && !report.getVerified())) {
@@ -295,8 +302,11 @@ public final class QueuePlan {
       if (kept.getId() == 0 && lags(report)) {
         return OptionalLong.empty();
       }
-      // The end is taken once. A start that moved on with it would pass new jobs.
-      offset = kept.getId() == 0 ? copiedOffset : kept.getOffset();
+      // A group that the previous round did not see began after that round's end. The end is taken
+      // once, because a start that moved on with it would pass new jobs.
+      long end =
+          earlier == null || lags(earlier) ? copiedOffset : earlier.getState().getCopiedOffset();
+      offset = kept.getId() == 0 ? end : kept.getOffset();
     } else if (sourceRevision == 0 && there.hasStats()) {
       // Kafka's stored start lacks the last acknowledgement, which only its lag shows. Without a
       // lag, all is finished. That position holds while the lag is just the records after it.

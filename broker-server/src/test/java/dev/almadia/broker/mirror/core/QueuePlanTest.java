@@ -37,6 +37,7 @@ class QueuePlanTest {
       Images.with(Images.with(Images.brokers(1), "jobs", 1, 1), "dead", 1, 1);
   private long copiedOffset = 10;
   private long lagMs;
+  private MirrorReports earlier = new MirrorReports(List.of());
   private Map<LaneName, Long> oldestOffsets = Map.of();
   private boolean isVerified = true;
   private Compared compared;
@@ -112,7 +113,30 @@ class QueuePlanTest {
   }
 
   @Test
+  void aNewGroupAtTheEndStartsWhereTheCopyEndedBeforeItAppeared() {
+    source.clearEtag();
+    plan();
+
+    copiedOffset = 20;
+    there.setOldestOffset(SourceQueues.LATEST);
+    assertThat(offsetAfterRound()).isEqualTo(10);
+    assertThat(offsetAfterRound()).isEqualTo(10);
+  }
+
+  @Test
+  void aCopyThatLaggedDoesNotTellWhereANewGroupBegan() {
+    lagMs = Completeness.RECENT_MS;
+    plan();
+
+    lagMs = 0;
+    copiedOffset = 20;
+    there.setOldestOffset(SourceQueues.LATEST);
+    assertThat(offsetAfterRound()).isEqualTo(20);
+  }
+
+  @Test
   void aStartAtTheEndIsAGapWhileWorkersMayHoldEarlierJobs() {
+    source.clearEtag();
     there.setOldestOffset(SourceQueues.LATEST);
     round();
     assertThat(gapKinds()).isEmpty();
@@ -297,8 +321,10 @@ class QueuePlanTest {
     var plan =
         new QueuePlan(
             image, Map.of("jobs", topic), "mail", new SourceQueues(source.build(), false, ""));
+    var reports = new MirrorReports(List.of(report.build()));
     Optional<MetadataCommand> command =
-        plan.follow(new MirrorReports(List.of(report.build())), oldestOffsets);
+        plan.follow(new QueuePlan.Here(reports, earlier, oldestOffsets));
+    earlier = reports;
     compared = QueuePlan.compared(Set.of("jobs"), List.of(plan));
     return command;
   }
