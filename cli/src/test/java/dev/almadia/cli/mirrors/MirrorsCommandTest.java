@@ -2,11 +2,13 @@
 package dev.almadia.cli.mirrors;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Hang;
 import dev.almadia.client.PreparedBatch;
 import dev.almadia.client.QueueClient;
+import dev.almadia.v1.PromoteTopicsRequest;
 import dev.almadia.v1.Record;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -195,6 +197,51 @@ class MirrorsCommandTest {
         .isEqualTo(original.getConfig());
     assertThat(copy.getLabelsMap()).isEqualTo(original.getLabelsMap());
     assertThat(target.read("held --offset start")).containsExactly("0=unchecked");
+  }
+
+  @Test
+  void aCopyThatMayLackTombstonesIsCompleteOnceItIsVerified() {
+    adoptAfterCompaction("doubt", "{\"key\": \"c\", \"value\": \"gone\"}");
+    assertThat(target.out("mirrors verify doubt")).doesNotContain("TOMBSTONES_AT_RISK");
+    target.catchUp("doubt");
+  }
+
+  @Test
+  void aCopyThatKeepsADeletedKeyIsNotPromotedAsPlanned() {
+    adoptAfterCompaction("undead", "{\"key\": \"a\", \"value\": null}");
+    assertThat(target.run("mirrors verify undead").out()).contains("DIFFERENT");
+
+    var request = PromoteTopicsRequest.newBuilder().setMirror("undead").setAll(true).build();
+    assertThatThrownBy(() -> target.client.mirrors().promote(request))
+        .hasMessageContaining("mirrors verify");
+  }
+
+  /** The source takes a record at offset 2, and removes it while no mirror follows. */
+  private static void adoptAfterCompaction(String topic, String removed) {
+    source.out(
+        "topics create "
+            + topic
+            + " --partitions 1 --config compaction=on --config compaction.min.age=0s --config compaction.deletes=0s");
+    source.write(topic, "a:1", "b:1");
+    target.mirror(topic, source);
+    target.out("mirrors promote " + topic + " --all --force --yes");
+    target.out("mirrors delete " + topic);
+    source.run("produce " + topic + " --from-json", removed + "\n").succeeds();
+    source.write(topic, "c:1");
+    Hang.await()
+        .until(
+            () -> {
+              source.out("partitions compact " + topic);
+              return source.read(topic + " --offset start").stream()
+                  .noneMatch(one -> one.startsWith("2="));
+            });
+    target.out(
+        "mirrors create " + topic + " --adopt --topics " + topic + " --from " + source.kafka);
+    Hang.await()
+        .until(
+            () -> target.out("mirrors describe " + topic),
+            described ->
+                described.contains("until you act") && described.contains("mirrors verify"));
   }
 
   @Test
