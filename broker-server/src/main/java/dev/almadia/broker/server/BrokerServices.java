@@ -202,7 +202,8 @@ public final class BrokerServices implements AutoCloseable {
             (int)
                 Math.min(
                     FileBudget.of(config).openSegments(),
-                    running.memory().forOpenSegments() / 2 / OPEN_INDEX_BYTES));
+                    running.memory().forOpenSegments() / 2 / OPEN_INDEX_BYTES),
+            running::processorLoad);
     SegmentJobs jobs =
         new SegmentJobs(
             new SegmentWork(leaders, running.partitions(), running.segmentThread(), allowance),

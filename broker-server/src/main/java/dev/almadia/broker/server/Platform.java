@@ -59,6 +59,14 @@ public interface Platform extends AutoCloseable {
   /** Writes and syncs a few bytes on the disk of the data directory. Note thread only. */
   void probeDisk() throws IOException;
 
+  /**
+   * The share of the time in which the processors of the machine or container have lately worked.
+   * It is 0 or less if that is unknown, as in the simulator.
+   */
+  default double processorLoad() {
+    return 0;
+  }
+
   /** The way to the object store. */
   ObjectRequests objects();
 

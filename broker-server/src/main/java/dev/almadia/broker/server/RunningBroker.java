@@ -445,6 +445,10 @@ public final class RunningBroker implements ControlContext {
     return platform.segmentThread();
   }
 
+  double processorLoad() {
+    return platform.processorLoad();
+  }
+
   SharedPolls.Limits sharedPollLimits() {
     return platform.sharedPollLimits();
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import com.sun.management.OperatingSystemMXBean;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.core.MirrorCode;
@@ -25,6 +26,7 @@ import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -119,6 +121,13 @@ public final class SystemPlatform implements Platform {
   @Override
   public ScheduledExecutorService segmentThread() {
     return pools.segments();
+  }
+
+  @Override
+  public double processorLoad() {
+    return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+        ? system.getCpuLoad()
+        : 0;
   }
 
   @Override

@@ -184,7 +184,10 @@ final class LiveBroker implements BrokerContext {
     services = new DataServices(reach, partitions, limits, SharedPolls.Limits.DEFAULT);
     var work =
         new SegmentWork(
-            reach, partitions, timers, new SegmentWork.Allowance(0, () -> 1, () -> 0, () -> 0, 0));
+            reach,
+            partitions,
+            timers,
+            new SegmentWork.Allowance(0, () -> 1, () -> 0, () -> 0, 0, () -> 0));
     var compaction =
         new CompactionCalls(
             reach,

@@ -150,7 +150,7 @@ final class OpenSegments {
   }
 
   private void drain(OpenReplica replica) {
-    if (journal.saturatesDisk() && replica.yieldsToWriters()) {
+    if (journal.saturatesMachine() && replica.yieldsToWriters()) {
       replica.fallBehind();
     } else {
       replica.drain();
@@ -189,7 +189,7 @@ final class OpenSegments {
 
   private boolean mayCatchUp(OpenReplica replica) {
     return (replica.yieldsToWriters() && journal.isBusy())
-        ? !journal.strainsDisk() && replica.isBehind(BEHIND_NANOS_MAX)
+        ? !journal.strainsMachine() && replica.isBehind(BEHIND_NANOS_MAX)
         : replica.isBehind(Long.MAX_VALUE);
   }
 

@@ -189,7 +189,12 @@ public final class SegmentJobs implements AutoCloseable {
             .mapToLong(
                 one -> one.getValue() - loggedBytes.getOrDefault(one.getKey(), one.getValue()))
             .sum();
-    journal.turn(broker.nanoTime(), bytes, work.writtenBytes, broker.raft().slowRoundNanos());
+    journal.turn(
+        broker.nanoTime(),
+        bytes,
+        work.writtenBytes,
+        broker.raft().slowRoundNanos(),
+        work.allowance.processorLoad().getAsDouble());
     loggedBytes = logged;
   }
 

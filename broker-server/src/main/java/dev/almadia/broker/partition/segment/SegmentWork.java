@@ -32,6 +32,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -62,13 +63,15 @@ public final class SegmentWork implements Executor {
    * @param freeBytes of the disk
    * @param reserveBytes the part of them that records may not use
    * @param openSegments each takes a file descriptor, and memory for its index
+   * @param processorLoad the share of the time in which the processors have lately worked
    */
   public record Allowance(
       long bytesPerSecond,
       LongSupplier copyBytesPerSecond,
       LongSupplier freeBytes,
       LongSupplier reserveBytes,
-      int openSegments) {}
+      int openSegments,
+      DoubleSupplier processorLoad) {}
 
   final BrokerContext broker;
   final LocalPartitions partitions;

@@ -7,19 +7,23 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Measures how busy a broker's writers keep its journal. They go before a second copy of their
- * records, which a disk would otherwise give half of its bandwidth. One thread.
+ * records, which would otherwise take half of the disk's bandwidth and a fifth of the processor
+ * time. One thread.
  */
 public final class JournalLoad {
   /**
-   * The writers keep a saturated disk for this long after its last slow turn. Each return of the
-   * segments delays them, so the time doubles if that saturates the disk again.
+   * The writers keep a saturated machine for this long after its last slow turn. Each return of the
+   * segments delays them, so the time doubles if that saturates the machine again.
    */
   private static final long KEPT_NANOS_MIN = TimeUnit.SECONDS.toNanos(10);
 
   private static final long KEPT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
-  /** A slow disk is busy from one part in this many of the rate on. */
+  /** A slow machine is busy from one part in this many of the rate on. */
   private static final int SLOW_PART = 4;
+
+  /** Above this share of the processors' time, the writers wait for them. */
+  private static final double PROCESSOR_LOAD_MAX = 0.9;
 
   /** Writers are steady if their rate has not halved or doubled in so many turns. */
   private static final int STEADY_TURNS = 8;
@@ -35,8 +39,8 @@ public final class JournalLoad {
   /** 0 before the first saturation. */
   private long keptNanos;
 
-  /** Whether slow rounds took half the time of the last turn, or the writers keep the disk. */
-  private boolean isDiskSlow;
+  /** Whether the last turn was slow, or the writers keep the machine. */
+  private boolean isSlow;
 
   private double multiple;
 
@@ -52,26 +56,33 @@ public final class JournalLoad {
   }
 
   /**
-   * Ends a turn.
+   * Ends a turn. It was slow if slow rounds took half of its time, or the processors were full.
    *
    * @param bytes what writers have appended in it
    * @param allSegmentBytes what the broker has written to segments since its start
    * @param allSlowRoundNanos the time of the journal's slow rounds since the broker's start
+   * @param processorLoad the share of the turn in which the processors worked
    */
-  public void turn(long nowNanos, long bytes, long allSegmentBytes, long allSlowRoundNanos) {
+  public void turn(
+      long nowNanos,
+      long bytes,
+      long allSegmentBytes,
+      long allSlowRoundNanos,
+      double processorLoad) {
     long nanos = Math.max(1, nowNanos - turnNanos);
-    boolean isSlowTurn = allSlowRoundNanos - slowRoundNanos > nanos / 2;
+    boolean isSlowTurn =
+        allSlowRoundNanos - slowRoundNanos > nanos / 2 || processorLoad > PROCESSOR_LOAD_MAX;
     writerRates[nextRate] = (double) bytes / nanos;
     nextRate = (nextRate + 1) % STEADY_TURNS;
     if (isSlowTurn && !carriesBoth((double) (allSegmentBytes - segmentBytes) / nanos)) {
       keep(nowNanos);
     }
     turnNanos = nowNanos;
-    isDiskSlow = isSlowTurn || isKept();
+    isSlow = isSlowTurn || isKept();
     slowRoundNanos = allSlowRoundNanos;
     segmentBytes = allSegmentBytes;
     double ofRate = bytesPerSecond == 0 ? 0 : bytes * 1e9 / nanos / bytesPerSecond;
-    multiple = isDiskSlow ? SLOW_PART * ofRate : ofRate;
+    multiple = isSlow ? SLOW_PART * ofRate : ofRate;
   }
 
   private void keep(long nowNanos) {
@@ -82,7 +93,7 @@ public final class JournalLoad {
     keptUntilNanos = nowNanos + keptNanos;
   }
 
-  /** Whether segments outpace steady writers. Then only their catching up makes the disk slow. */
+  /** Whether segments outpace steady writers. Then only their catching up makes a turn slow. */
   private boolean carriesBoth(double segmentRate) {
     DoubleSummaryStatistics rates = Arrays.stream(writerRates).summaryStatistics();
     return rates.getMax() < Math.min(segmentRate, 2 * rates.getMin());
@@ -98,13 +109,13 @@ public final class JournalLoad {
     return multiple > 1;
   }
 
-  /** Whether the disk has no room to spare, so that no open segment should catch up. */
-  public boolean strainsDisk() {
-    return isDiskSlow && isBusy();
+  /** Whether the machine has nothing to spare, so that no open segment should catch up. */
+  public boolean strainsMachine() {
+    return isSlow && isBusy();
   }
 
-  /** Whether the writers need the whole disk, so that open segments should not be written. */
-  public boolean saturatesDisk() {
+  /** Whether the writers need the whole machine, so that open segments should not be written. */
+  public boolean saturatesMachine() {
     return isKept() && isBusy();
   }
 

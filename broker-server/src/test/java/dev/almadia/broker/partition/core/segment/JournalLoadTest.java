@@ -13,12 +13,13 @@ class JournalLoadTest {
   private long nowNanos = -5;
   private long slowNanos;
   private long segmentBytes;
+  private double processorLoad;
   private JournalLoad load = new JournalLoad(RATE, nowNanos);
 
   private void second(long bytes, long slowMs) {
     nowNanos += TimeUnit.SECONDS.toNanos(1);
     slowNanos += TimeUnit.MILLISECONDS.toNanos(slowMs);
-    load.turn(nowNanos, bytes, segmentBytes, slowNanos);
+    load.turn(nowNanos, bytes, segmentBytes, slowNanos, processorLoad);
   }
 
   private void writeSteadily(long bytes) {
@@ -33,15 +34,27 @@ class JournalLoadTest {
     assertThat(load.isBusy()).isFalse();
     second(9 * RATE, 400);
     assertThat(load.isBusy()).isTrue();
-    assertThat(load.saturatesDisk()).isFalse();
+    assertThat(load.saturatesMachine()).isFalse();
   }
 
   @Test
   void aSlowDiskIsSaturatedAboveAQuarterOfTheRate() {
     second(25, 1_000);
-    assertThat(load.isBusy() || load.saturatesDisk()).isFalse();
+    assertThat(load.isBusy() || load.saturatesMachine()).isFalse();
     second(26, 600);
-    assertThat(load.isBusy() && load.saturatesDisk()).isTrue();
+    assertThat(load.isBusy() && load.saturatesMachine()).isTrue();
+  }
+
+  @Test
+  void fullProcessorsAreSaturatedAboveAQuarterOfTheRateThoughTheDiskIsFast() {
+    processorLoad = 0.89;
+    second(60, 0);
+    assertThat(load.isBusy() || load.saturatesMachine()).isFalse();
+    processorLoad = 0.91;
+    second(25, 0);
+    assertThat(load.isBusy() || load.saturatesMachine()).isFalse();
+    second(26, 0);
+    assertThat(load.isBusy() && load.saturatesMachine()).isTrue();
   }
 
   @Test
@@ -49,10 +62,10 @@ class JournalLoadTest {
     second(60, 900);
     for (int second = 1; second < 10; second++) {
       second(90, 0);
-      assertThat(load.saturatesDisk()).isTrue();
+      assertThat(load.saturatesMachine()).isTrue();
     }
     second(90, 0);
-    assertThat(load.isBusy() || load.saturatesDisk()).isFalse();
+    assertThat(load.isBusy() || load.saturatesMachine()).isFalse();
   }
 
   @Test
@@ -60,10 +73,10 @@ class JournalLoadTest {
     writeSteadily(30);
     segmentBytes += 45;
     second(30, 900);
-    assertThat(load.strainsDisk()).isTrue();
-    assertThat(load.saturatesDisk()).isFalse();
+    assertThat(load.strainsMachine()).isTrue();
+    assertThat(load.saturatesMachine()).isFalse();
     second(30, 100);
-    assertThat(load.isBusy() || load.strainsDisk() || load.saturatesDisk()).isFalse();
+    assertThat(load.isBusy() || load.strainsMachine() || load.saturatesMachine()).isFalse();
   }
 
   @Test
@@ -71,19 +84,19 @@ class JournalLoadTest {
     writeSteadily(50);
     segmentBytes += 45;
     second(30, 900);
-    assertThat(load.saturatesDisk()).isTrue();
+    assertThat(load.saturatesMachine()).isTrue();
   }
 
   @Test
   void aBurstGetsASlowDiskWhateverTheSegmentsHaveWritten() {
     segmentBytes += 45;
     second(30, 900);
-    assertThat(load.saturatesDisk()).isTrue();
+    assertThat(load.saturatesMachine()).isTrue();
   }
 
   private int secondsOfSaturation() {
     int seconds = 0;
-    for (second(60, 900); load.saturatesDisk(); second(90, 0)) {
+    for (second(60, 900); load.saturatesMachine(); second(90, 0)) {
       seconds++;
     }
     return seconds;
@@ -101,13 +114,13 @@ class JournalLoadTest {
   void theWaitEndsWithTheBurst() {
     second(60, 900);
     second(0, 0);
-    assertThat(load.isBusy() || load.saturatesDisk()).isFalse();
+    assertThat(load.isBusy() || load.saturatesMachine()).isFalse();
   }
 
   @Test
   void segmentsWithoutARateNeverWait() {
     load = new JournalLoad(0, nowNanos);
     second(9 * RATE, 1_000);
-    assertThat(load.isBusy() || load.saturatesDisk()).isFalse();
+    assertThat(load.isBusy() || load.saturatesMachine()).isFalse();
   }
 }
