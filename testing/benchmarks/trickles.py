@@ -11,6 +11,7 @@ import argparse
 import concurrent.futures
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -60,6 +61,9 @@ def main() -> None:
     parser.add_argument("--partitions", type=int, default=10_000)
     parser.add_argument("--seconds", type=int, default=360, help="a broker first judges a partition after 256")
     args = parser.parse_args()
+    for command in args.commands:
+        if not shutil.which(command):
+            parser.error(f"{command} is no program; give the path of a build's almadia")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     for command in {measure.ALMADIA, *args.commands}:
         subprocess.run([command, "--version"], check=True)  # Builds a checkout.
