@@ -47,7 +47,7 @@ public final class MemoryGate implements ServerInterceptor {
   private static final int CALL_BYTES = 6 << 10;
 
   /** Smaller messages are not counted, so heartbeats and commits pass while memory is full. */
-  private static final int FREE_BYTES = 2 << 10;
+  public static final int FREE_BYTES = 2 << 10;
 
   /** gRPC calls a stream ready while less than this is unsent. */
   private static final int READY_BYTES = 32 << 10;

@@ -4,6 +4,7 @@ package dev.almadia.broker.transport.http;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.transport.grpc.CallContext;
+import dev.almadia.broker.transport.grpc.MemoryGate;
 import dev.almadia.broker.transport.grpc.MessageBytes;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -214,7 +215,8 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
   public void close(Status status, Metadata trailers) {
     ByteString response = status.isOk() ? unaryResponse : null;
     unaryResponse = null;
-    int reserved = mayThrottle && response != null ? response.size() : 0;
+    int bytes = mayThrottle && response != null ? response.size() : 0;
+    int reserved = bytes > MemoryGate.FREE_BYTES ? bytes : 0;
     HeapUse heap = exchange.responseHeap();
     try {
       heap.keep(reserved);

@@ -115,6 +115,16 @@ class HttpSharesTest {
   }
 
   @Test
+  void onlyASmallResponsePassesWhileItsPrincipalHasNoRoom() throws Exception {
+    try (var responses = port.memory.of(Bound.RESPONSES).open("key:ads")) {
+      responses.set(MEMORY_BYTES);
+
+      assertThat(port.call(FETCH, "{\"maxBytes\":1000}", JSON, ads).status()).isEqualTo(200);
+      assertThat(port.call(FETCH, "{\"maxBytes\":3000}", JSON, ads).status()).isEqualTo(429);
+    }
+  }
+
+  @Test
   void aSlowBodyLeavesRoomForAnotherTeam() throws Exception {
     port.connect()
         .send(PRODUCE + " HTTP/1.1\r\n" + ads + "\r\ncontent-length: 9000000\r\n\r\n")
