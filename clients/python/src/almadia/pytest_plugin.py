@@ -1,12 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fixtures that pytest finds once the package is installed."""
 
+import contextlib
+import time
+import warnings
 from typing import Iterator
 
 import pytest
 
-from . import Client
+from . import Client, NotFoundError
 from .testing import DevBroker, DevCluster
+
+_CLEANING_SECONDS_MAX = 30
 
 
 @pytest.fixture(scope="session")
@@ -57,9 +62,24 @@ def almadia_cluster_client(almadia_cluster: DevCluster) -> Iterator[Client]:
         almadia_cluster.recover()  # Closing flushes and commits, which needs a majority.
 
 
-def _delete_all(server: str) -> None:
-    with Client(server) as cleaner:
-        for group in cleaner.list_queue_groups():
+def _delete_all(servers: str) -> None:
+    """Asks every broker, because each lists its own copy of the metadata, and hears of a change a moment later."""
+    end = time.monotonic() + _CLEANING_SECONDS_MAX
+    for server in servers.split(","):
+        with Client(server) as cleaner:
+            while _delete_listed(cleaner):
+                if time.monotonic() > end:
+                    warnings.warn(f"{server} still lists topics or queue groups; stop the clients that a test has left running")
+                    return
+
+
+def _delete_listed(cleaner: Client) -> bool:
+    """Returns whether the broker has listed anything."""
+    groups, topics = cleaner.list_queue_groups(), cleaner.list_topics()
+    for group in groups:
+        with contextlib.suppress(NotFoundError):
             cleaner.delete_queue_group(group.group)
-        for topic in cleaner.list_topics():
+    for topic in topics:
+        with contextlib.suppress(NotFoundError):
             cleaner.delete_topic(topic.topic)
+    return bool(groups or topics)
