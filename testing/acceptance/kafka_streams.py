@@ -81,6 +81,9 @@ def streams_eos(cluster: KafkaCluster, _: argparse.Namespace) -> str:
         cluster.bounce(number)
         processors[number].kill()
         processors[number] = wait_processing(start(f"processor-{number}", "process-complex"))
+    # Kafka's verifier throws a NullPointerException for a partition of "data" or "repartition" without a committed offset.
+    wait_for(lambda: len(cluster.call("GroupService/GetCommittedOffsets", {"group": "EosTest"}).get("offsets", [])) == 2 * 5,
+             "every input partition has a committed offset", *processors)
     driver.terminate()
     for processor in processors:
         processor.terminate()
