@@ -53,6 +53,7 @@ class KafkaHabitsTest {
         "consume a -p 1,x | --partition: 'x' is not a whole number",
         "consume a -o xml | --output: 'xml' is not one of table, json, jsonl, yaml",
         "consume a --from-beginning -O end | leave out --offset",
+        "consume a -g g --offset start | leave out --offset and --partition. --from says",
         "consume a --untl-end | there is no option '--untl-end'",
         "topics list --server a --server b | --server is given twice",
         "topics list --server 9400 | is not a host:port",

@@ -161,8 +161,8 @@ public final class ConsumeCommand extends ClientCommand {
   private int readAsMember() {
     if (range != null || !partitions.isEmpty()) {
       throw CliException.usage(
-          "the group determines partitions and offsets; leave out -O and -p, see --from,"
-              + " and 'almadia groups seek'");
+          "a group chooses its partitions and offsets; leave out --offset and --partition."
+              + " --from says where a new group starts; 'almadia groups seek' moves one");
     }
     if (follow && untilEnd) {
       throw CliException.usage("--follow never ends; leave out --until-end");
