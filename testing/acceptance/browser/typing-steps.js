@@ -93,9 +93,26 @@ function keepsARecordOpenThatIsClickedRightAfterAKey(user) {
   });
 }
 
+/** @type {Step} */
+async function keepsALookedUpRecordOpenThatIsClickedWhileTyping(user) {
+  const topic = 'typed-lookup';
+  await createTopic(topic, { config: { compaction: 'COMPACTION_ON' } });
+  await produce(topic, [{ key: base64('fruit'), value: base64('pear') }]);
+  /** @type {Step} */
+  const searchAndClick = async ({ page }) => {
+    await page.keyboard.type('pear');
+    await page.getByText('Record 0/0').click();
+    await page.clock.runFor(SETTLED_MS);
+    assert.equal(await page.evaluate(() => location.hash), `#/topics/${topic}?latest=fruit&search=pear&record=0/0`);
+  };
+  await inFilterWithStoppedClock(user, searchAndClick, `topics/${topic}?latest=fruit`, 'Record 0/0');
+  await call('TopicService/DeleteTopic', { topic });
+}
+
 module.exports = [
   losesNoKeyAroundTheEndOfATypingPause,
   takesNoFilterToTheNextScreen,
   exportsWithTheFilterThatWasJustTyped,
   keepsARecordOpenThatIsClickedRightAfterAKey,
+  keepsALookedUpRecordOpenThatIsClickedWhileTyping,
 ];

@@ -7,12 +7,13 @@ import { a, code, div } from '../lib/dom.js';
 import { num } from '../lib/format.js';
 import { isJson } from '../lib/json.js';
 import { SLOW_POLL_MS, useQuery } from '../lib/query.js';
-import { hrefOf, hrefWith, param } from '../lib/router.js';
+import { hrefOf, param } from '../lib/router.js';
 import { versionsOf } from '../schemas/topic-schemas.js';
-import { ParamField } from '../ui/controls.js';
+import { actionButton, ParamField } from '../ui/controls.js';
 import { inRow, muted } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
 import { h } from '../vendor/preact.js';
+import { openRecord } from './record-list.js';
 import { drawPreview, notDecoded, previewOf } from './rows.js';
 import { decodeOne, readable } from './schema-decoder.js';
 
@@ -88,7 +89,7 @@ function LatestValue({ topic, text }) {
     return record
       ? inRow(
           code(notDecoded(json?.error), drawPreview(previewOf(readable(record.value, json)))),
-          a({ href: hrefWith({ record: id }) }, `Record ${id}`),
+          actionButton(`Record ${id}`, () => openRecord(id), 'small'),
           doubt && muted(doubt),
         )
       : inRow(

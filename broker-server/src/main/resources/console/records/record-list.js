@@ -17,7 +17,7 @@ const KEY_STEPS = { ArrowDown: 1, j: 1, ArrowUp: -1, k: -1, PageDown: 10, PageUp
  * A filter that was applied afterwards would close the record again.
  * @param {string} id
  */
-function openRecord(id) {
+export function openRecord(id) {
   applyDrafts();
   setParams({ record: id });
 }
