@@ -581,6 +581,11 @@ public final class LogTrims {
         view.highWatermark(), machine.loggedBytes(), broker.agingMillis(limits.timeMs()));
   }
 
+  /** The bytes of all batches since the partition's beginning. */
+  public long loggedBytes() {
+    return machine.loggedBytes();
+  }
+
   /** Forgets the first batch, when this replica does not lead. */
   public void forget() {
     cached = null;

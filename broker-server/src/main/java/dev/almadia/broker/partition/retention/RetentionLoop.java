@@ -10,6 +10,7 @@ import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
+import dev.almadia.broker.partition.core.retention.RetentionPace;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LogTrims;
@@ -30,10 +31,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Trims the partitions that this broker leads to their topics' retention limits.
  *
- * <p>Each led partition has a duty in {@link LeaderDuties}. Turns come every second, and more often
- * when busy. The cached first batch shows without a read whether a trim is due. The read pool then
- * finds the trim point, and the leader replicates the new log start. The next leader needs none of
- * this class's state.
+ * <p>Each led partition has a duty in {@link LeaderDuties}. {@link RetentionPace} spaces the turns.
+ * The cached first batch shows without a read whether a trim is due. The read pool then finds the
+ * trim point, and the leader replicates the new log start. The next leader needs none of this
+ * class's state.
  *
  * <p>A trim costs each replica a write. So within a minute of the last trim a limit may be exceeded
  * slightly; after that it applies exactly.
@@ -43,12 +44,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RetentionLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionLoop.class);
-  private static final long TURN_MS = 1000;
-
-  /** Interval after recent trims, because a fast-growing log soon exceeds its limit again. */
-  private static final long BUSY_TURN_MS = 200;
-
-  private static final int BUSY_TURNS = 25;
 
   private static final long COOLDOWN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -85,8 +80,8 @@ public final class RetentionLoop implements AutoCloseable {
   // Set by a turn, unset by the read pool when its reads are done: orders what turns remember.
   private volatile boolean reading;
 
-  /** Turns since something was due. Timer thread. */
-  private int quietTurns = BUSY_TURNS;
+  /** Timer thread. */
+  private final RetentionPace pace = new RetentionPace();
 
   /** Does nothing before it is started. */
   public RetentionLoop(BrokerContext broker, LocalPartitions partitions, GroupHolds holds) {
@@ -121,7 +116,7 @@ public final class RetentionLoop implements AutoCloseable {
   private final class Owner implements LeaderDuties.Owner<Trimmer> {
     @Override
     public long intervalMs() {
-      return quietTurns < BUSY_TURNS ? BUSY_TURN_MS : TURN_MS;
+      return pace.intervalMs();
     }
 
     @Override
@@ -145,9 +140,8 @@ public final class RetentionLoop implements AutoCloseable {
           logOf(view.groupId()).forget();
         }
       }
-      quietTurns++;
+      pace.endTurn(!dueReads.isEmpty());
       if (!dueReads.isEmpty()) {
-        quietTurns = 0;
         List<Runnable> reads = List.copyOf(dueReads);
         dueReads.clear();
         read(reads);
@@ -178,11 +172,15 @@ public final class RetentionLoop implements AutoCloseable {
     private final long raftGroupId;
     private @Nullable Cooldown cooldown;
 
+    /** The bytes that the log had ever received at the previous turn. */
+    private long loggedBytes;
+
     // Set by a turn, and again when its read of an object has ended.
     private volatile long nextObjectReadNanos = broker.nanoTime();
 
     Trimmer(long raftGroupId) {
       this.raftGroupId = raftGroupId;
+      this.loggedBytes = logOf(raftGroupId).loggedBytes();
     }
 
     @Override
@@ -192,10 +190,19 @@ public final class RetentionLoop implements AutoCloseable {
         return;
       }
       logOf(raftGroupId).removeUnreadable(view);
+      reportGrowth(partition);
       if (dueReads.size() < READ_MAX && isDue(view, partition)) {
         dueReads.add(() -> trimQuietly(view, partition));
       } else if (isDueInObject(view, partition)) {
         startTrimInObject();
+      }
+    }
+
+    private void reportGrowth(PartitionOfTopic partition) {
+      long earlierBytes = loggedBytes;
+      loggedBytes = logOf(raftGroupId).loggedBytes();
+      if (partition.topic().config().getRetentionBytes() > 0) {
+        pace.hasGrown(loggedBytes - earlierBytes);
       }
     }
 
