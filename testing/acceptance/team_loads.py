@@ -200,6 +200,8 @@ class Row:
 
 CALLS, REQUESTS, RESPONSES = "call-memory-bytes", "request-memory-bytes", "response-memory-bytes"
 PEERS, CACHES, POOL = "peer-memory-bytes", "cache-memory-bytes", "state-memory-bytes"
+# Short of memory, the Kafka port answers with one batch, which fits into the socket. Linux buffers at most 4 MiB, so one of these stays.
+FETCHES_TO_STICK = 6
 # Stored state stays. So a row comes before the one that fills what it needs: caches before schemas, and jobs before topics.
 ROWS = (
     Row("calls", CALLS, stick=lambda on: on.grpc(200, FETCH, fetch_request("heavy.idle", 0))),
@@ -210,7 +212,7 @@ ROWS = (
         back_pressure="the broker stops reading the team's requests at half of the bound", warns=False),
     Row("http-requests", REQUESTS, stick=lambda on: on.http(PRODUCE, 2 * MEGABYTE, finishes=False)),
     Row("grpc-responses", RESPONSES, stick=lambda on: on.grpc(4, FETCH, fetch_request("heavy.large", 1 << 20))),
-    Row("kafka-responses", RESPONSES, stick=lambda on: on.kafka(kafka_fetch("heavy.large", 3 << 20)),
+    Row("kafka-responses", RESPONSES, stick=lambda on: on.kafka(FETCHES_TO_STICK * kafka_fetch("heavy.large", 3 << 20)),
         back_pressure="the team's fetches wait"),
     Row("http-responses", RESPONSES, stick=lambda on: on.http(FETCH, fetch_request("heavy.large", 3 << 20)),
         back_pressure="the team's oldest connections are closed", warns=False),
