@@ -278,6 +278,9 @@ final class AclSequences {
       // A closed connection would be replaced by one of the administrator.
       Objects.requireNonNull(
           round.callOn(SaslSequences.OWN, api.name, samples.of(api, version), version), api.name);
+      if (TokenSequences.APIS.contains(api)) {
+        TokenSequences.maskToken(round);
+      }
       if (hasAcls) {
         keepDecisions(api, acls + " and configs of type " + type);
       }

@@ -47,7 +47,8 @@ final class SampleRequests {
     put("consumer", "protocol_type");
     put("__cluster_metadata", "DescribeQuorum.topic_name");
     put("User:" + otherUser, "principal principal_filter");
-    put(otherUser, "entity_name");
+    put(otherUser, "entity_name principal_name");
+    put("User", "principal_type");
     put("user", "entity_type");
     put("*", "host");
     put(NONE, "forgotten_topics_data assignments configs acknowledgement_batches upsertions ops");

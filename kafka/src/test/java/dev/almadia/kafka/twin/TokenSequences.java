@@ -34,9 +34,13 @@ final class TokenSequences {
         () -> call(round, "describe", new DescribeDelegationTokenRequestData().setOwners(null)));
   }
 
-  /** A refusal has no token, so its owner and its times mean nothing. */
   private static void call(Round round, String step, ApiMessage request) {
     round.call(step, request);
+    maskToken(round);
+  }
+
+  /** A refusal has no token, so its owner and its times mean nothing. */
+  static void maskToken(Round round) {
     round.mask("(principal|tokenRequester|.*TimestampMs).*");
   }
 }
