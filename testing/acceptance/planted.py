@@ -30,7 +30,8 @@ TOO_SLOW = "a whole cluster serves as usual"
 
 # Where each shows: fault, workload.
 BUGS = {
-    "merged-acks-share-an-offset": ("kill-leader", "appends"),
+    # Batches are merged only while they wait, and on a fast disk none does.
+    "merged-acks-share-an-offset": ("delay", "appends"),
     "noop-takes-an-offset": ("kill-leader", "appends"),
     "duplicate-with-wrong-offset": ("kill-leader", "idempotent"),
     "fenced-epoch-accepted": ("kill-leader", "idempotent"),
