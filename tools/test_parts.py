@@ -38,6 +38,9 @@ class PartsTest(unittest.TestCase):
     def test_a_name_that_ends_in_failed_is_not_the_failure(self) -> None:
         self.assertEqual(self.run_shell("echo RELOAD_FAILED; echo 'alerts: FAILED: why'; echo bye; exit 1").summary, "alerts: FAILED: why")
 
+    def test_a_summary_is_no_indented_detail(self) -> None:
+        self.assertEqual(self.run_shell("echo 'no violation'; echo '  wrong-clock 5'").summary, "no violation")
+
     def test_a_summary_has_no_colours(self) -> None:
         self.assertEqual(self.run_shell(r"printf '\033[0mall is well\n\033[0m'").summary, "all is well")
 
