@@ -43,8 +43,11 @@ final class Journal implements AutoCloseable {
     boolean keep(JournalFile file, long usedBytes) throws IOException;
   }
 
-  /** Free files beyond which emptied payload files are deleted. */
-  static final int FREE_FILES_MAX = 8;
+  /**
+   * Free files beyond which emptied payload files are deleted. One late trim fills this pool, and
+   * steady writes then keep it full, so it adds to the disk space of every busy broker.
+   */
+  static final int FREE_FILES_MAX = 6;
 
   /** The page size of the page cache. On machines with larger pages, some pages are read first. */
   static final int PAGE_BYTES = 4096;
