@@ -260,13 +260,14 @@ final class LogReader {
 
   /**
    * The store may lag what is committed. After the durable index it then has nothing, or entries
-   * that a truncation is about to replace, so a search cannot rely on them.
+   * that a truncation is about to replace, so a search cannot rely on them. Before the first index
+   * it may still have uncommitted entries that a reset is about to remove.
    *
    * @param found 0 if the search found nothing
    */
   private static long withinDurable(GroupView view, long found) {
     long next = Math.max(view.firstIndex(), view.durableIndex() + 1);
-    return found == 0 ? next : Math.min(found, next);
+    return found == 0 ? next : Math.max(view.firstIndex(), Math.min(found, next));
   }
 
   /** Restored batches have the terms of their source, so they count as older than any term. */
