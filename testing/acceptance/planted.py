@@ -30,7 +30,7 @@ TOO_SLOW = "a whole cluster serves as usual"
 
 # Where each shows: fault, workload.
 BUGS = {
-    # Batches are merged only while they wait, and on a fast disk none does.
+    # The broker merges only batches that wait. Delayed links make them wait on any disk.
     "merged-acks-share-an-offset": ("delay", "appends"),
     "noop-takes-an-offset": ("kill-leader", "appends"),
     "duplicate-with-wrong-offset": ("kill-leader", "idempotent"),
