@@ -48,6 +48,10 @@ final class ObjectScrub {
       return due() != null;
     }
 
+    boolean hasUnfinished() {
+      return timetable.hasUnfinished();
+    }
+
     /** Reads the objects that are due. If the store fails, the rest stays due. */
     CompletableFuture<Ok> run() {
       return work.repeat(() -> turns.run(this::readNext));

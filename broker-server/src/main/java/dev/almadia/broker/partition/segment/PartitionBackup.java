@@ -140,6 +140,8 @@ final class PartitionBackup {
     if (scrubbing.isFree() && scrub.isDue()) {
       scrubbing.clearProblem();
       scrubbing.start(scrub.run(), 0);
+    } else if (scrubbing.isFree() && !scrub.hasUnfinished()) {
+      scrubbing.clearProblem();
     }
     if (manifests.isSaved() || !Manifests.isTrimmedOrRestored(list())) {
       uploads.advance(TopicTiering.isOn(config));

@@ -79,6 +79,11 @@ public final class ObjectTimetable {
     unfinished.remove(segment.getName());
   }
 
+  /** Whether a read runs, or has failed and waits for the next plan. */
+  public boolean hasUnfinished() {
+    return !unfinished.isEmpty();
+  }
+
   private long timeAfter(long timeMs, Segment segment) {
     long hash = Hashing.murmur3_128().hashUnencodedChars(segment.getName()).asLong() >>> 1;
     long periodMs = pace.intervalMs() - hash % (1 + pace.intervalMs() / PERIOD_PARTS);

@@ -100,6 +100,18 @@ class ObjectTimetableTest {
   }
 
   @Test
+  void aFailedReadIsUnfinishedUntilItsObjectLeavesTheList() {
+    var timetable = new ObjectTimetable(WEEKLY, START_MS);
+    refused = OBJECTS.get(0);
+    readDue(timetable, START_MS + WEEK_MS);
+    readDue(timetable, START_MS + WEEK_MS + HOUR_MS);
+    assertThat(timetable.hasUnfinished()).isTrue();
+
+    assertThat(timetable.due(START_MS + WEEK_MS + 2 * HOUR_MS, List::of)).isNull();
+    assertThat(timetable.hasUnfinished()).isFalse();
+  }
+
+  @Test
   void anIntervalOfZeroReadsNothing() {
     lead(new ScrubPace(0, 1 << 20), START_MS, WEEK_MS);
     assertThat(reads).isEmpty();
