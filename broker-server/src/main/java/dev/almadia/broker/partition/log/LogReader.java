@@ -205,10 +205,8 @@ final class LogReader {
 
     @Override
     public long indexOfTime(long timestampMs) {
-
-      long index = reporting(() -> store.indexOfTimestamp(raftGroupId, timestampMs));
-
-      return withinDurable(view, index);
+      long found = reporting(() -> store.indexOfTimestamp(raftGroupId, timestampMs));
+      return StoreSearch.scanStart(view, found);
     }
 
     @Override
@@ -255,19 +253,7 @@ final class LogReader {
    */
   long indexOf(GroupView view, long offset) {
     long found = reporting(() -> store.indexOfOffset(raftGroupId, offset));
-    return withinDurable(view, found);
-  }
-
-  /**
-   * The store may lag what is committed. After the durable index it then has nothing, or entries
-   * that a truncation is about to replace, so a search cannot rely on them. Before the first index
-   * it may still have uncommitted entries that a reset is about to remove.
-   *
-   * @param found 0 if the search found nothing
-   */
-  private static long withinDurable(GroupView view, long found) {
-    long next = Math.max(view.firstIndex(), view.durableIndex() + 1);
-    return found == 0 ? next : Math.max(view.firstIndex(), Math.min(found, next));
+    return StoreSearch.scanStart(view, found);
   }
 
   /** Restored batches have the terms of their source, so they count as older than any term. */

@@ -278,10 +278,10 @@ public final class LogTrims {
    */
   private LoggedBatch lostAt(long offset) {
     GroupView view = broker.raft().view(raftGroupId);
-    long index = store.indexOfOffset(raftGroupId, offset);
-    if (view == null || index == 0 || offset < view.logStartOffset()) {
+    if (view == null || offset < view.logStartOffset()) {
       throw notFound(offset);
     }
+    long index = indexOf(offset);
     long nextOffset = store.header(raftGroupId, index).nextOffset();
     long endOffset = log(view).endOffset();
     Entry entry = null;
@@ -301,28 +301,35 @@ public final class LogTrims {
 
   /** Null if the entry was given up, or its last copy is damaged. Neither may stop retention. */
   private @Nullable Entry entryAt(long offset) {
-    long index = store.indexOfOffset(raftGroupId, offset);
-    if (index != 0) {
-      Entry entry;
-      try {
-        entry = store.read(raftGroupId, index, index, 1).get(0);
-      } catch (StoreException e) {
-        if (!unreadable.isLastCopy(e)) {
-          throw e;
-        }
-        broker.raft().report(raftGroupId, e);
-        return null;
+    Entry entry;
+    long index = indexOf(offset);
+    try {
+      entry = store.read(raftGroupId, index, index, 1).get(0);
+    } catch (StoreException e) {
+      if (!unreadable.isLastCopy(e)) {
+        throw e;
       }
-      if (entry.kind() == EntryKind.LOST) {
-        return null;
-      }
-      // If the log was trimmed since the view, it may begin with an entry without records.
-      if (entry.kind() == EntryKind.DATA
-          && StoredBatches.read(entry.payload()).fromOffset() <= offset) {
-        return entry;
-      }
+      broker.raft().report(raftGroupId, e);
+      return null;
     }
-    throw notFound(offset);
+    if (entry.kind() == EntryKind.LOST) {
+      return null;
+    }
+    // If the log was trimmed since the view, it may begin with an entry without records.
+    if (entry.kind() != EntryKind.DATA
+        || StoredBatches.read(entry.payload()).fromOffset() > offset) {
+      throw notFound(offset);
+    }
+    return entry;
+  }
+
+  private long indexOf(long offset) {
+    GroupView view = broker.raft().view(raftGroupId);
+    long found = store.indexOfOffset(raftGroupId, offset);
+    if (view == null || !StoreSearch.isOfLog(view, found)) {
+      throw notFound(offset);
+    }
+    return found;
   }
 
   private StoreException notFound(long offset) {
