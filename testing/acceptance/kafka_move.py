@@ -135,9 +135,10 @@ def applications_move(cluster: KafkaCluster, _: argparse.Namespace) -> str:
     apps.tell("stop consumers", f"rights {new}")
     demand_same(apps.printed("read"), sent, "the records that were read")
     demand_same(apps.printed("sees"), 2 * [f"{name} {name}.events" for name in NAMES], "what the users see on both clusters")
-    quotas = [(each["principal"], int(each.get("inBytesPerSecond", 0)), int(each["outBytesPerSecond"]))
-              for each in broker.call("AccessService/ListQuotas")["quotas"]]
-    demand_same(quotas, [("*", 0, 5_000_000), *((f"key:{name}", 100_000 + n, 5_000_000) for n, name in enumerate(NAMES))], "the quotas")
+    quotas = [(each["principal"], int(each.get("inBytesPerSecond", 0)), int(each.get("outBytesPerSecond", 0)),
+               each.get("inheritsDefault", False)) for each in broker.call("AccessService/ListQuotas")["quotas"]]
+    # As in Kafka, a user without a rate for reading has the default user's, also after that changes.
+    demand_same(quotas, [("*", 0, 5_000_000, False), *((f"key:{name}", 100_000 + n, 0, True) for n, name in enumerate(NAMES))], "the quotas")
     demand(call_json(f"{broker.url}/schemas/ids/{schema_id}", context=broker.admin)["schema"] == SCHEMA["schema"], "the schema differs")
     return f"{len(on_page)} commands moved {len(NAMES)} applications, which read each of {len(sent)} records once"
 
