@@ -2,6 +2,7 @@
 package dev.almadia.client;
 
 import dev.almadia.v1.GetServerInfoResponse;
+import dev.almadia.v1.GoingAway;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -213,16 +214,22 @@ final class BrokerConnections implements AutoCloseable {
   }
 
   /**
-   * Notes that a broker asked its clients to go elsewhere, and goes there.
+   * Notes that a broker asked its clients to go elsewhere, and goes there. In a rolling restart all
+   * brokers ask in turn, so an earlier request no longer counts against a broker that this one
+   * names, and never keeps a client at a broker that is about to end its stream.
    *
-   * @param endpoints public addresses that it named; preferred where they are among those known
-   *     here
-   * @return where to; null if no other broker is known that did not ask the same
+   * @return where to; null if the client is to stay
    */
-  @Nullable Target leave(Target target, List<String> endpoints) {
+  @Nullable Target leave(Target target, GoingAway asked) {
+    List<String> endpoints = asked.getEndpointsList();
+    for (Target other : targets) {
+      if (endpoints.contains(other.address())) {
+        askedNanos.remove(other.number());
+      }
+    }
     askedNanos.put(target.number(), System.nanoTime());
     int next = next(target, endpoints);
-    if (isLeft(next)) {
+    if (next == target.number() || (isLeft(next) && asked.getGraceMs() == 0)) {
       return null;
     }
     boolean unused = current.compareAndSet(target.number(), next);

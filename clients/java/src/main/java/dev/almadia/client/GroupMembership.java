@@ -562,7 +562,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
 
   /** Carries on elsewhere at once, if there is another broker; else until this one ends it. */
   private void move(ConsumeConnection from, GoingAway asked) {
-    if (isLeaving || brokers.leave(from.target(), asked.getEndpointsList()) == null) {
+    if (isLeaving || brokers.leave(from.target(), asked) == null) {
       return;
     }
     reopen(from, "going elsewhere");

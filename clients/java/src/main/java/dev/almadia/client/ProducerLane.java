@@ -403,7 +403,7 @@ final class ProducerLane {
               owner.leaving(ProducerLane.this);
               return;
             }
-            BrokerConnections.Target next = brokers.leave(from.target(), asked.getEndpointsList());
+            BrokerConnections.Target next = brokers.leave(from.target(), asked);
             if (next != null) {
               successor = connect(next);
             } else if (asked.getGraceMs() > 0 && asked.getEndpointsCount() > 0) {

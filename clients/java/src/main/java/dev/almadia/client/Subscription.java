@@ -506,7 +506,7 @@ public final class Subscription implements AutoCloseable {
   /** Carries on elsewhere at once, if there is another broker; else until this one ends it. */
   private void move(SubscribeStream from, GoingAway asked) {
     context.leaders().avoid(from.target());
-    boolean isElsewhere = brokers.leave(from.target(), asked.getEndpointsList()) != null;
+    boolean isElsewhere = brokers.leave(from.target(), asked) != null;
     if (isElsewhere || from.isDirect()) {
       end(from);
       open(from.partitions());

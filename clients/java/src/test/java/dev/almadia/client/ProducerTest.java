@@ -25,6 +25,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -596,6 +597,44 @@ class ProducerTest {
       assertThat(left.logCopy()).isEqualTo(sent.subList(0, sent.size() - 1));
       assertThat(next.logCopy()).containsExactly(sent.get(sent.size() - 1));
       await().until(() -> left.openCount() == 0);
+    }
+  }
+
+  @Test
+  void aProducerReturnsToABrokerThatItHasJustLeftIfThatIsNamed() throws Exception {
+    assertReturns(true, first -> GoingAway.newBuilder().addEndpoints(first));
+  }
+
+  @Test
+  void aProducerLeavesAStoppingBrokerAlsoForOneThatItHasJustLeft() throws Exception {
+    var stopping = GoingAway.newBuilder().setGraceMs(1000).addEndpoints("another-name:9400");
+    assertReturns(true, first -> stopping);
+  }
+
+  @Test
+  void aProducerDoesNotGoBackAndForthBetweenDrainedBrokers() throws Exception {
+    var drained = GoingAway.newBuilder().addEndpoints("elsewhere:9400");
+    assertReturns(false, first -> drained);
+  }
+
+  /** Sends a producer from one broker to another, which then asks it to go too. */
+  private void assertReturns(boolean returns, Function<String, GoingAway.Builder> asking)
+      throws Exception {
+    var first = new ScriptedProducerService(10, 1 << 20, (stream, batch) -> null);
+    var second = new ScriptedProducerService(10, 1 << 20, (stream, batch) -> null);
+    try (var firstServer = new ScriptedServer(first);
+        var secondServer = new ScriptedServer(second);
+        var client = clock.client(firstServer, secondServer);
+        var producer = client.producer("t", EACH_ALONE)) {
+      producer.send(record("a")).get(HANG_SECONDS, TimeUnit.SECONDS);
+      first.goAway(secondServer.address().toString());
+      await().until(() -> first.openCount() == 0 && second.openCount() == 1);
+      second.goAway(asking.apply(firstServer.address().toString()).build());
+      await().until(() -> second.openCount() == (returns ? 0 : 1));
+      producer.send(record("b")).get(HANG_SECONDS, TimeUnit.SECONDS);
+      producer.send(record("c")).get(HANG_SECONDS, TimeUnit.SECONDS);
+      assertThat(first.streams.get()).isEqualTo(returns ? 2 : 1);
+      assertThat((returns ? first : second).logCopy()).endsWith("b", "c");
     }
   }
 
