@@ -11,7 +11,7 @@ import time
 from typing import Any, Iterable
 
 from certificates import Certificates
-from cluster import demand, wait_until
+from cluster import ALMADIA, demand, wait_until
 from json_api import CALL_SECONDS_MAX, NOT_APPLIED, JsonApi, Refused
 from kafka_cluster import KafkaCluster, demand_same, run_kcat, wait_for
 from kafka_libraries import PROGRAMS, confluent_python
@@ -212,9 +212,21 @@ class Table(TopicLoad):
         self.write(changes.items())
         self.values |= changes
 
+    def compact(self, partition: int) -> None:
+        """A leader of 0.3.0 may run one pass twice at once, and then fail or answer too early. Only such a leader is asked again."""
+        def is_compacted() -> bool:
+            self.api.refusal("TopicService/CompactPartition", topic=self.topic, partition=partition)
+            keys = [record["key"] for record in self.api.read(self.topic) if record["partition"] == partition]
+            return len(keys) == len(set(keys))
+
+        if self.cluster.commands.get(self.figures("leaderBrokerId")[partition], ALMADIA) == ALMADIA:
+            self.api.call("TopicService/CompactPartition", topic=self.topic, partition=partition)
+        else:
+            wait_until(is_compacted, f"{self.topic}/{partition} is compacted", 30)
+
     def check(self) -> None:
         for partition in PARTITIONS:
-            self.api.call("TopicService/CompactPartition", topic=self.topic, partition=partition)
+            self.compact(partition)
         demand_same(((record["key"], record["value"]) for record in self.api.read(self.topic)), self.values.items(), self.topic)
         for key in "a", "once-0", "once-1":
             found = self.api.call("ConsumerService/GetLatest", topic=self.topic, key=encoded(key))

@@ -12,6 +12,7 @@ from typing import Any
 
 from alert_traffic import Client
 from cluster import ALMADIA, TOP, Cluster, demand, free_ports, wait_until
+from incidents import RELEASE_BEGINS, RELEASE_ENDS
 from object_stores import KEY, SECRET, Relay, Store
 
 TIERED = ("--config", "tiering=on", "--config", "tiering.lag=2s", "--config", "local.retention.time=1ms")
@@ -76,10 +77,12 @@ def cluster_id(cluster: Cluster) -> str:
 
 
 def check_logs(cluster: Cluster, allowed: str = "\0") -> None:
+    """As with incidents, the errors of an earlier release do not count."""
     for log in cluster.directory.glob("broker-*.log"):
         text = log.read_text()
         demand(SECRET not in text, f"{log} has the secret")
-        errors = [line for line in text.splitlines() if (" ERROR " in line or line.startswith("\tat ")) and allowed not in line]
+        own = "".join(part.partition(RELEASE_BEGINS)[0] for part in text.split(RELEASE_ENDS))
+        errors = [line for line in own.splitlines() if (" ERROR " in line or line.startswith("\tat ")) and allowed not in line]
         demand(not errors, f"{log}: {errors[:3]}")
 
 
