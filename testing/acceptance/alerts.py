@@ -275,28 +275,37 @@ class Faults:
         self.expect_end("SEGMENT_LOST", "REPLICA_DAMAGED")
 
     def lose_objects(self) -> None:
-        """An object is deleted, and then the whole store is away."""
+        """An object is deleted, and then the whole store is away while a pass of compaction needs it."""
         objects = self.cluster.directory / "objects"
         config = {"tiering": "TIERING_ON", "tieringLagMs": 1000, "localRetentionTimeMs": 1}
         self.client.call("TopicService/CreateTopic", topic={"topic": "tiered", "partitions": 1, "config": config})
         self.client.produce("tiered")
 
-        def is_only_uploaded() -> bool:
-            partition = self.client.call("TopicService/ListPartitions", topic="tiered")["partitions"][0]
+        def is_only_uploaded(topic: str) -> bool:
+            partition = self.client.call("TopicService/ListPartitions", topic=topic)["partitions"][0]
             return "uploadedBytes" in partition and "uploadedLocalBytes" not in partition
 
-        wait_until(is_only_uploaded, "the record is uploaded", 60)
+        wait_until(lambda: is_only_uploaded("tiered"), "the record is uploaded", 60)
         self.cause("OBJECT_LOST", "OBJECT_STORE_FAILING", "UPLOADS_LATE")
         next(objects.glob("*/*/*.segment")).unlink()
         self.cluster.cli("consume", "tiered", "--offset", "start", "--until-end", check=False)
         self.expect("OBJECT_LOST")
+        table = {"topic": "prices", "partitions": 1, "config": {**config, "compaction": "COMPACTION_ON", "compactionMinAgeMs": 0}}
+        self.client.call("TopicService/CreateTopic", topic=table)
+        self.client.call("ProducerService/Produce", topic="prices", batch={"records": {"records": 2 * [{"key": "a2V5", "value": "MQ=="}]}})
+        wait_until(lambda: is_only_uploaded("prices"), "the table is uploaded", 60)
+        self.cause("COMPACTION_LATE")
         away = objects.rename(objects.with_name("away"))
         objects.touch()
         self.client.produce("tiered")
-        self.expect("OBJECT_STORE_FAILING", "UPLOADS_LATE")
+        self.client.call("TopicService/UpdateTopic", topic={"topic": "prices", "config": {"compactionMaxAgeMs": 5_000}},
+                         updateMask="config.compactionMaxAgeMs")
+        self.expect("OBJECT_STORE_FAILING", "UPLOADS_LATE", "COMPACTION_LATE")
         objects.unlink()
         away.rename(objects)
         self.client.call("TopicService/DeleteTopic", topic="tiered")
+        self.client.call("TopicService/DeleteTopic", topic="prices")
+        self.expect_end("COMPACTION_LATE")
 
     def abandon_queue(self) -> None:
         """A job waits without workers, and the first one that comes rejects it."""

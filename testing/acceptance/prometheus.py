@@ -25,7 +25,7 @@ SHORTER = {
     r"offset (5m|1h)": "offset 20s",  # Lag is measured every 15 s.
     r"(_seconds\)?) > 300": r"\1 > 15",
     r"_seconds\) > 900": "_seconds) > 3",
-    r"_seconds > 600?": "_seconds > 3",
+    r"_seconds > 3?600?": "_seconds > 3",
 }
 
 
