@@ -92,11 +92,12 @@ class Features:
     def restart(self, broker: int, command: str) -> None:
         """The steps of docs/upgrade.md as calls, because each command's JVM takes seconds to start beside the loads."""
         cluster, api = self.cluster, FailoverApi(self.cluster)
-        drain = cluster.apis[broker].call("ClusterService/DrainBroker", brokerId=broker)["operation"]["name"]
-        wait_until(lambda: cluster.apis[broker].call("ClusterService/GetOperation", name=drain)["state"] == "OPERATION_STATE_DONE",
-                   f"broker {broker} is drained")
-        stopped_ms = time.time() * 1000
-        cluster.terminate(broker)
+        with self.clients.steady.stopping(broker):
+            drain = cluster.apis[broker].call("ClusterService/DrainBroker", brokerId=broker)["operation"]["name"]
+            wait_until(lambda: cluster.apis[broker].call("ClusterService/GetOperation", name=drain)["state"] == "OPERATION_STATE_DONE",
+                       f"broker {broker} is drained")
+            stopped_ms = time.time() * 1000
+            cluster.terminate(broker)
         cluster.commands[broker] = command
         cluster.start(broker)
         cluster.wait_ready(broker)

@@ -38,9 +38,10 @@ TRANSACTION_TIMEOUT_MS = 900_000
 def restart(cluster: Cluster, load: Steady, broker: int, command: str, name: str) -> tuple[float, float]:
     """Drain, stop, start as the other version, undrain; when the broker was down, in milliseconds since 1970."""
     load.phase(f"{name} {broker}")
-    cluster.cli("brokers", "drain", str(broker), "--wait", timeout=120)
-    stopped = time.time() * 1000
-    cluster.terminate(broker)
+    with load.stopping(broker):
+        cluster.cli("brokers", "drain", str(broker), "--wait", timeout=120)
+        stopped = time.time() * 1000
+        cluster.terminate(broker)
     cluster.commands[broker] = command
     cluster.start(broker)
     cluster.wait_ready(broker)
