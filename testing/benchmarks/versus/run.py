@@ -291,7 +291,7 @@ def main():
     parser.add_argument("--warm", type=int,
                         help=f"longest warm-up of each system, in seconds (default {WARM_SECONDS}; quick {QUICK_WARM_SECONDS})")
     parser.add_argument("--load-warm", type=int, metavar="SECONDS",
-                        help="longest warm-up of each system before each load; it also drops the waits for a quiet disk")
+                        help="longest warm-up of each system before each load; below 60 it also drops the waits for a quiet disk")
     parser.add_argument("--load-timeout", type=int, default=0, metavar="SECONDS", help="give up a load after this time, and run the next")
     parser.add_argument("--cap", action="store_true", help="repeat writes and reads from the disk once under a cloud volume's cap")
     parser.add_argument("--soak", type=int, default=30, help="minutes of load on Almadia after which some loads are repeated; 0 for none")

@@ -110,7 +110,7 @@ class Turns:
     def __init__(self, systems: dict[str, Any], rounds: int, seconds: int, quick: bool = False, load_warm: Optional[int] = None) -> None:
         """A quick run warms up only once before each write load, and has no more rounds at fixed rates.
 
-        `load_warm` limits each system's warm-up before a load to so many seconds, pauses included. No run then waits for a quiet disk.
+        `load_warm` replaces the longest warm-up before a load, in seconds with pauses. Below a minute, no run waits for a quiet disk.
         """
         self.load_warm = math.inf if load_warm is None else load_warm
         self.quick = quick
@@ -241,11 +241,11 @@ class Turns:
 
     def warm_seconds(self, load: Load) -> float:
         """The longest warm-up before a load. It has at least one run."""
-        if load["kind"] == "cached":
-            return QUICK_READ_WARM_SECONDS if self.quick else READ_WARM_SECONDS
+        cached = load["kind"] == "cached"
         # The general warm-up lacks the code of these loads.
-        if load.keys() & {"connections", "groups", "producers", "batchRecords"} or load["record"] < KIB:
-            return QUICK_READ_WARM_SECONDS if self.quick else LOAD_WARM_SECONDS
+        if cached or load.keys() & {"connections", "groups", "producers", "batchRecords"} or load["record"] < KIB:
+            usual = QUICK_READ_WARM_SECONDS if self.quick else READ_WARM_SECONDS if cached else LOAD_WARM_SECONDS
+            return usual if self.load_warm == math.inf else self.load_warm
         return 0.01 if self.quick else LOAD_WARM_SECONDS
 
     def soak(self, who: str, minutes: float) -> list[Figures]:
@@ -266,7 +266,7 @@ class Turns:
         if "beside" in load and who not in self.second_topics:
             self.second_topics[who] = f"beside-{self.topics[who]}"
             self.switch_to(who).create(self.second_topics[who], load["beside"]["partitions"], who not in UNSYNCED)
-        if load["kind"] == "latency" and name != "warm-up" and self.load_warm == math.inf:
+        if load["kind"] == "latency" and name != "warm-up" and self.load_warm >= LOAD_WARM_SECONDS:
             measure.await_quiet_disk(self.switch_to(who).directory)
         if "cold" in load:
             return self.in_new_jvm(name, who, load)
