@@ -138,7 +138,8 @@ def applications_move(cluster: KafkaCluster, _: argparse.Namespace) -> str:
     quotas = [(each["principal"], int(each.get("inBytesPerSecond", 0)), int(each.get("outBytesPerSecond", 0)),
                each.get("inheritsDefault", False)) for each in broker.call("AccessService/ListQuotas")["quotas"]]
     # As in Kafka, a user without a rate for reading has the default user's, also after that changes.
-    demand_same(quotas, [("*", 0, 5_000_000, False), *((f"key:{name}", 100_000 + n, 0, True) for n, name in enumerate(NAMES))], "the quotas")
+    users = [(f"key:{name}", 100_000 + n, 0, True) for n, name in enumerate(NAMES)]
+    demand_same(quotas, [("*", 0, 5_000_000, False), *users], "the quotas")
     demand(call_json(f"{broker.url}/schemas/ids/{schema_id}", context=broker.admin)["schema"] == SCHEMA["schema"], "the schema differs")
     return f"{len(on_page)} commands moved {len(NAMES)} applications, which read each of {len(sent)} records once"
 
