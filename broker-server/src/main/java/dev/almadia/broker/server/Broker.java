@@ -566,7 +566,12 @@ public final class Broker {
       running.closeLinks();
       awaitEnd(forBrokers, ANSWERS_MS);
     }
-    close();
+    try {
+      // The next start goes by the directory's copy, and the mode may just have changed.
+      running.securityState().turn();
+    } finally {
+      close();
+    }
     LOG.info("broker {} has stopped", config.brokerId());
   }
 

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The security mode and the refused certificates that this broker acts on. Any thread; the space
- * thread calls {@link #turn}.
+ * thread calls {@link #turn}, and so does a clean stop.
  *
  * <p>The ports open before the metadata is replayed, and a replay passes through all earlier modes.
  * The data directory therefore keeps a copy, which counts until the metadata has reached it.
@@ -43,11 +43,11 @@ public final class SecurityState {
   private final BrokerTls tls;
   private final Supplier<@Nullable MetadataImage> replayed;
 
-  // The directory's copy. Written by the space thread, read by any.
+  // The directory's copy. Written in a turn, read by any thread.
   private volatile long securedRevision;
   private volatile Set<String> refused;
 
-  // Space thread.
+  // Used only in a turn.
   private long accessRevision = -1;
   private Set<String> keptRefused;
   private boolean hasWarned;
@@ -136,7 +136,7 @@ public final class SecurityState {
         : image;
   }
 
-  public void turn() {
+  public synchronized void turn() {
     MetadataImage image = current();
     if (image == null) {
       return;
