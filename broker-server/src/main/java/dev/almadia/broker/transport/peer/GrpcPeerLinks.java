@@ -25,7 +25,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,10 +56,6 @@ public final class GrpcPeerLinks implements PeerNetwork {
     private final PeerState state;
     private final OutboundPeer outbound;
     private final SentFrames sent = new SentFrames();
-    // Sorted: the order in which streams end must not depend on hashes of enums, which are by
-    // chance.
-    private final Map<PeerState.Part, PeerServer.InboundStream> inbound =
-        new ConcurrentSkipListMap<>();
 
     Peer(GrpcPeerLinks links, int brokerId) {
       state = new PeerState(brokerId, links.inbox);
@@ -123,7 +118,7 @@ public final class GrpcPeerLinks implements PeerNetwork {
   public void recheck() {
     for (Peer peer : peers.values()) {
       peer.outbound.recheck();
-      for (PeerServer.InboundStream stream : peer.inbound.values()) {
+      for (PeerServer.InboundStream stream : peer.state.inboundStreams()) {
         PeerHello hello = stream.hello();
         Decision<Ok> checked = hello == null ? Decision.ok() : rules().check(hello);
         if (hello != null && checked.isRefused()) {
@@ -166,7 +161,7 @@ public final class GrpcPeerLinks implements PeerNetwork {
     closed = true;
     for (Peer peer : peers.values()) {
       peer.outbound.close();
-      peer.inbound.values().forEach(stream -> stream.end(Status.UNAVAILABLE));
+      peer.state.inboundStreams().forEach(stream -> stream.end(Status.UNAVAILABLE));
     }
   }
 
@@ -200,22 +195,20 @@ public final class GrpcPeerLinks implements PeerNetwork {
   }
 
   /** A newer stream takes the place of an older one, whose end may not have been noticed yet. */
-  void inboundBegan(int brokerId, PeerState.Part part, PeerServer.InboundStream stream) {
+  void inboundBegan(int brokerId, Lane lane, PeerServer.InboundStream stream) {
     Peer peer = peer(brokerId);
-    PeerServer.InboundStream older = peer.inbound.put(part, stream);
+    PeerServer.InboundStream older = peer.state.inboundBegan(lane, stream);
     if (older != null) {
-      peer.state.set(part, false);
       older.end(Status.ABORTED.withDescription("replaced by a newer stream"));
     }
     lastRefusals.remove(brokerId);
-    peer.state.set(part, true);
     peer.outbound.nudge();
   }
 
-  void inboundEnded(int brokerId, PeerState.Part part, PeerServer.InboundStream stream) {
+  void inboundEnded(int brokerId, Lane lane, PeerServer.InboundStream stream) {
     Peer peer = peers.get(brokerId);
-    if (peer != null && peer.inbound.remove(part, stream)) {
-      peer.state.set(part, false);
+    if (peer != null) {
+      peer.state.inboundEnded(lane, stream);
     }
   }
 

@@ -197,7 +197,7 @@ final class OutboundPeer {
     current = null;
     boolean wasUp = attempt.isUp();
     attempt.end();
-    state.set(PeerState.Part.OUTBOUND, false);
+    state.outboundEnded(attempt);
     if (closed) {
       return;
     }
@@ -233,7 +233,7 @@ final class OutboundPeer {
       failures = 0;
       problems.solved(attempt.address);
       peerContext.addresses().reached(brokerId, attempt.address);
-      state.set(PeerState.Part.OUTBOUND, true);
+      state.outboundBegan(attempt);
     }
   }
 
@@ -314,10 +314,8 @@ final class OutboundPeer {
             @Override
             public void onClose(Status status, Metadata trailers) {
               lane.end();
-              if (current == Attempt.this) {
-                // Raft hears it here, not after the timer thread's turn.
-                state.set(PeerState.Part.OUTBOUND, false);
-              }
+              // Raft hears it here, not after the timer thread's turn.
+              state.outboundEnded(Attempt.this);
               BrokerError refusal = Statuses.errorOf(status.asRuntimeException(trailers));
               if (refusal != null) {
                 peerContext.rules().refused(refusal);

@@ -12,6 +12,7 @@ import dev.almadia.internal.v1.DataResponse;
 import dev.almadia.internal.v1.PeerFrame;
 import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.internal.v1.PeerServiceGrpc;
+import dev.almadia.raft.link.Lane;
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -51,7 +52,7 @@ final class PeerServer implements BindableService {
 
   private StreamObserver<ControlRequest> control(StreamObserver<ControlResponse> answers) {
     return new Inbound<>(
-        PeerState.Part.INBOUND_CONTROL,
+        Lane.CONTROL,
         new Shape<>(
             request -> request.hasHello() ? request.getHello() : null,
             request -> request.hasFrame() ? request.getFrame() : null,
@@ -61,7 +62,7 @@ final class PeerServer implements BindableService {
 
   private StreamObserver<DataRequest> data(StreamObserver<DataResponse> answers) {
     return new Inbound<>(
-        PeerState.Part.INBOUND_DATA,
+        Lane.DATA,
         new Shape<>(
             request -> request.hasHello() ? request.getHello() : null,
             request -> request.hasFrame() ? request.getFrame() : null,
@@ -76,7 +77,7 @@ final class PeerServer implements BindableService {
       Function<PeerHello, R> answer) {}
 
   final class Inbound<Q, R> implements StreamObserver<Q>, InboundStream {
-    private final PeerState.Part part;
+    private final Lane lane;
     private final Shape<Q, R> shape;
     private final StreamObserver<R> answers;
     private final ReceivedFrames received = new ReceivedFrames(links.self());
@@ -84,8 +85,8 @@ final class PeerServer implements BindableService {
     // Set by whichever thread ends the stream first; the others do nothing then.
     private volatile boolean ended;
 
-    Inbound(PeerState.Part part, Shape<Q, R> shape, StreamObserver<R> answers) {
-      this.part = part;
+    Inbound(Lane lane, Shape<Q, R> shape, StreamObserver<R> answers) {
+      this.lane = lane;
       this.shape = shape;
       this.answers = answers;
     }
@@ -124,7 +125,7 @@ final class PeerServer implements BindableService {
       links.rules().met(first);
       hello = first;
       answers.onNext(shape.answer().apply(links.rules().helloTo(first.getBrokerId())));
-      links.inboundBegan(first.getBrokerId(), part, this);
+      links.inboundBegan(first.getBrokerId(), lane, this);
     }
 
     private void receive(int from, PeerFrame frame) {
@@ -166,7 +167,7 @@ final class PeerServer implements BindableService {
       ended = true;
       PeerHello known = hello;
       if (known != null) {
-        links.inboundEnded(known.getBrokerId(), part, this);
+        links.inboundEnded(known.getBrokerId(), lane, this);
       }
     }
   }
