@@ -6,7 +6,9 @@ import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthResponse;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -65,8 +67,13 @@ final class RecoveryCheck {
       if (health.getHealthy() || health.getFindingsCount() == 0) {
         return "";
       }
-      Finding worst = health.getFindings(0);
-      return worst.getCode() + " " + worst.getResource() + ": " + worst.getMessage();
+      // The worst finding is often only the effect of a milder one, so each code gets its first.
+      Map<String, String> byCode = new LinkedHashMap<>();
+      for (Finding one : health.getFindingsList()) {
+        byCode.putIfAbsent(
+            one.getCode(), one.getCode() + " " + one.getResource() + ": " + one.getMessage());
+      }
+      return String.join(" | ", byCode.values());
     } catch (AlmadiaException e) {
       return "no broker reports the cluster's health: " + e.getMessage();
     }

@@ -25,6 +25,9 @@ final class ReplicaComparison {
 
   private final Admin admin;
 
+  /** Once a partition has used all attempts, the episode is broken, and the others get one each. */
+  private int attemptsMax = ATTEMPTS;
+
   ReplicaComparison(Admin admin) {
     this.admin = admin;
   }
@@ -51,7 +54,7 @@ final class ReplicaComparison {
             .setReadsObjects(true)
             .build();
     String problem = "";
-    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
+    for (int attempt = 1; attempt <= attemptsMax; attempt++) {
       try {
         VerifyPartitionResponse answer = admin.verifyPartition(request, CALL);
         if (answer.getEqual()) {
@@ -66,6 +69,7 @@ final class ReplicaComparison {
       }
       Thread.sleep(PAUSE_MILLIS);
     }
+    attemptsMax = 1;
     return problem;
   }
 
