@@ -18,8 +18,10 @@ PARTITIONS = 3
 # These are counts for each partition.
 BACKED_UP, WRITTEN_DURING, WRITTEN_AFTER = 1_000, 50, 50
 LABEL = "almadia.awaits-offsets"
+# librdkafka misses the topic's return if it rejoins at one point of its timers. So many subscribers run, whose timers are out of step.
+LIBRDKAFKA_GROUPS, LIBRDKAFKA_GAP_SECONDS = 16, 0.21
 # A name says how its group reads, and when its application starts: in the old cluster, in the new one, or in the middle of the restore.
-OLD = ["old-grpc", "old-librdkafka", "old-classic", "old-consumer", "old-assign"]
+OLD = ["old-grpc", *(f"old-librdkafka-{number:02}" for number in range(LIBRDKAFKA_GROUPS)), "old-classic", "old-consumer", "old-assign"]
 NEW = ["new-grpc-pattern", "new-librdkafka", "new-classic", "new-classic-pattern",
        "new-consumer", "new-consumer-pattern", "new-share"]
 MIDDLE = ["middle-grpc", "middle-librdkafka-assign", "middle-classic-assign", "middle-consumer-assign"]
@@ -44,6 +46,7 @@ class Applications:
             elif "librdkafka" in group:
                 reader = str(PROGRAMS / "group_reader.py")
                 self.spawn(group, [confluent_python(), "-u", reader, cluster.bootstrap(), str(PARTITIONS), group])
+                time.sleep(LIBRDKAFKA_GAP_SECONDS)
             else:
                 in_java.append(group)
         self.spawn(in_java[0], java(self.class_path, "GroupReaders", cluster.bootstrap(), PARTITIONS, *in_java))

@@ -7,6 +7,7 @@ import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,12 +66,15 @@ final class ActiveCoordinator {
   /** By group: completed when it has the assignment that it should have. */
   private final Map<String, CompletableFuture<Boolean>> plans = new HashMap<>();
 
+  private final Supplier<MetadataImage> images;
   private final LongSupplier clockMs;
   private @Nullable KafkaCoordinator kafka;
   private long wakeUpMs;
   private long nextWarningMs = Long.MIN_VALUE;
 
-  ActiveCoordinator(long raftGroupId, long term, LongSupplier clockMs) {
+  ActiveCoordinator(
+      long raftGroupId, long term, Supplier<MetadataImage> images, LongSupplier clockMs) {
+    this.images = images;
     this.clockMs = clockMs;
     this.raftGroupId = raftGroupId;
     this.term = term;
@@ -89,9 +94,14 @@ final class ActiveCoordinator {
    */
   KafkaCoordinator kafka(CoordinatorMachine machine) {
     if (kafka == null) {
-      kafka = new KafkaCoordinator(machine, clockMs);
+      kafka = new KafkaCoordinator(machine, this::isServed, clockMs);
     }
     return kafka;
+  }
+
+  private boolean isServed(String name) {
+    TopicImage topic = images.get().topic(name);
+    return topic != null && !topic.awaitsOffsets();
   }
 
   /** Logs a refusal for lack of room, because Kafka's responses carry no explanation. */

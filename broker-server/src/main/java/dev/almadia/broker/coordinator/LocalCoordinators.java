@@ -140,7 +140,9 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
       present = null;
     }
     if (leads && present == null) {
-      active.put(view.groupId(), new ActiveCoordinator(view.groupId(), view.term(), this::nowMs));
+      active.put(
+          view.groupId(),
+          new ActiveCoordinator(view.groupId(), view.term(), broker::image, this::nowMs));
     }
   }
 

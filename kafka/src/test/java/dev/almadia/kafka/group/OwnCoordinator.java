@@ -25,7 +25,7 @@ final class OwnCoordinator implements CoordinatorListener {
   private final CoordinatorMachine machine = new CoordinatorMachine(this);
   private long index;
   private long nowMs;
-  private KafkaCoordinator leader = new KafkaCoordinator(machine, () -> nowMs);
+  private KafkaCoordinator leader = new KafkaCoordinator(machine, topic -> true, () -> nowMs);
 
   CompletableFuture<KafkaGroupResponse> send(KafkaGroupRequest request) {
     var answer = new CompletableFuture<KafkaGroupResponse>();
@@ -55,7 +55,7 @@ final class OwnCoordinator implements CoordinatorListener {
   void failOver() {
     leader.close();
     machine.restore(machine.checkpoint());
-    leader = new KafkaCoordinator(machine, () -> nowMs);
+    leader = new KafkaCoordinator(machine, topic -> true, () -> nowMs);
   }
 
   KafkaGroupRecord stored() {

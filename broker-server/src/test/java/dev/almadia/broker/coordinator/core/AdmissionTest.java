@@ -96,7 +96,7 @@ class AdmissionTest {
     assertThat(run("ads", heartbeat("run-2", "a")).getKafka().getError()).isZero();
     assertThat(run("ads", heartbeat("new", "a")).getKafka().getError())
         .isEqualTo(GroupCode.GROUP_MAX_SIZE_REACHED.number());
-    KafkaCoordinator leader = new KafkaCoordinator(machine, () -> nowMs);
+    KafkaCoordinator leader = new KafkaCoordinator(machine, topic -> true, () -> nowMs);
     assertThat(joinClassic(leader, "ads", "run-3", 100)).isEmpty();
     assertThat(joinClassic(leader, "ads", "new", 100))
         .containsExactly(GroupCode.GROUP_MAX_SIZE_REACHED);
@@ -122,7 +122,7 @@ class AdmissionTest {
             inFlight.add(machine.admit(commit("run-" + n, 10, NOTE).build(), LEVEL))
                 && inFlight.get(n).draft(0, 0) != null);
     inFlight.forEach(Admission::end);
-    KafkaCoordinator leader = new KafkaCoordinator(machine, () -> nowMs);
+    KafkaCoordinator leader = new KafkaCoordinator(machine, topic -> true, () -> nowMs);
 
     assertThat(fill(n -> joinClassic(leader, "ads", "run-" + n, 10_000).isEmpty()))
         .isBetween(10, 50);
@@ -140,7 +140,9 @@ class AdmissionTest {
                 && machine.groupBytes() < FrozenLimits.KAFKA_JOIN_BYTES_MAX);
 
     assertThat(run("shop", heartbeat("billing", "a")).getKafka().getError()).isZero();
-    assertThat(joinClassic(new KafkaCoordinator(machine, () -> nowMs), "shop", "old", 100))
+    assertThat(
+            joinClassic(
+                new KafkaCoordinator(machine, topic -> true, () -> nowMs), "shop", "old", 100))
         .isEmpty();
   }
 

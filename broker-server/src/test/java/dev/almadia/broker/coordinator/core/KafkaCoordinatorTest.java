@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
+import dev.almadia.broker.coordinator.core.kafka.LateTopics;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.internal.v1.CommitGroupOffsets;
@@ -34,7 +35,9 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,8 +51,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KafkaCoordinatorTest {
   private final ToyCoordinator replica = new ToyCoordinator();
   private final Deque<KafkaCoordinator.Step> uncommitted = new ArrayDeque<>();
+  private final Set<String> served = new HashSet<>();
   private long nowMs;
-  private KafkaCoordinator leader = new KafkaCoordinator(replica.machine, () -> nowMs);
+  private KafkaCoordinator leader =
+      new KafkaCoordinator(replica.machine, served::contains, () -> nowMs);
 
   @Test
   void anAssignmentLeavesOnlyAfterItIsStored() {
@@ -84,7 +89,7 @@ class KafkaCoordinatorTest {
     commitLog();
 
     leader.close();
-    leader = new KafkaCoordinator(replica.machine, () -> nowMs);
+    leader = new KafkaCoordinator(replica.machine, served::contains, () -> nowMs);
     var again = send(join("b").setSender(identity("b")));
     pass(6_000);
 
@@ -324,6 +329,79 @@ class KafkaCoordinatorTest {
     }
 
     assertThat(replica.machine.resultOf(firstIndex)).isSameAs(first);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aGroupRebalancesForATopicThatCameAfterItsAssignment(boolean failsOver) {
+    subscribeAndAssign(List.of("orders"), List.of());
+    if (failsOver) {
+      leader.close();
+      leader = new KafkaCoordinator(replica.machine, served::contains, () -> nowMs);
+    }
+    assertThat(staysStable(1)).isTrue();
+
+    served.add("orders");
+
+    assertThat(heartbeatAfter(0, 1)).isEqualTo(GroupCode.NONE);
+    assertThat(heartbeatAfter(LateTopics.GRACE_MS - 1, 1)).isEqualTo(GroupCode.NONE);
+    assertThat(heartbeatAfter(1, 1)).isEqualTo(GroupCode.REBALANCE_IN_PROGRESS);
+  }
+
+  @Test
+  void aLateTopicThatTheAssignorLeavesOutCausesOneRebalance() {
+    List<String> topics = List.of("orders", "never");
+    subscribeAndAssign(topics, List.of());
+    served.add("orders");
+    assertThat(staysStable(1)).isFalse();
+
+    call(subscription(topics).setSender(identity("a")));
+    assertThat(call(sync("a").setGeneration(2))).isEqualTo(GroupCode.NONE);
+
+    assertThat(staysStable(2)).isTrue();
+  }
+
+  @Test
+  void anOlderTopicThatTheAssignorLeavesOutCausesNoRebalance() {
+    served.add("orders");
+    subscribeAndAssign(List.of("orders", "never"), List.of());
+
+    assertThat(staysStable(1)).isTrue();
+  }
+
+  @Test
+  void aLateTopicThatIsAssignedCausesNoRebalance() {
+    subscribeAndAssign(List.of("orders", "never"), List.of("orders"));
+    served.add("orders");
+
+    assertThat(staysStable(1)).isTrue();
+  }
+
+  /** Forms the first generation, with the one member "a". */
+  private void subscribeAndAssign(List<String> subscribed, List<String> assigned) {
+    send(subscription(subscribed));
+    pass(KafkaGroup.GATHER_MS);
+    var assignment = KafkaAssignment.newBuilder();
+    assigned.forEach(topic -> assignment.addTopicsBuilder().setTopic(topic).addPartitions(0));
+    assertThat(
+            call(from("a").setSync(KafkaSync.newBuilder().putAssignments("a", assignment.build()))))
+        .isEqualTo(GroupCode.NONE);
+  }
+
+  private static KafkaGroupRequest.Builder subscription(List<String> topics) {
+    var join = join("a");
+    join.getJoinBuilder().getMemberBuilder().getProtocolsBuilder(0).addAllTopics(topics);
+    return join;
+  }
+
+  private boolean staysStable(int generation) {
+    heartbeatAfter(0, generation);
+    return heartbeatAfter(LateTopics.GRACE_MS, generation) == GroupCode.NONE;
+  }
+
+  private GroupCode heartbeatAfter(long millis, int generation) {
+    pass(millis);
+    return call(from("a").setGeneration(generation).setHeartbeat(true));
   }
 
   private void startGeneration(String... memberIds) {

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +73,7 @@ public final class KafkaCoordinator {
   }
 
   private final StoredGroups stored;
+  private final Predicate<String> isServed;
   private final LongSupplier clockMs;
   private final NavigableMap<String, Loaded> groups = new TreeMap<>();
 
@@ -86,9 +88,12 @@ public final class KafkaCoordinator {
   /**
    * Resumes the stored groups. The state must include all entries of earlier leaders, and the clock
    * must be monotonic.
+   *
+   * @param isServed whether Kafka's clients can see the partitions of a topic with this name
    */
-  public KafkaCoordinator(StoredGroups stored, LongSupplier clockMs) {
+  public KafkaCoordinator(StoredGroups stored, Predicate<String> isServed, LongSupplier clockMs) {
     this.stored = stored;
+    this.isServed = isServed;
     this.clockMs = clockMs;
     stored.withMembers().forEach(this::load);
   }
@@ -96,7 +101,7 @@ public final class KafkaCoordinator {
   private Loaded load(String name) {
     Loaded loaded = groups.get(name);
     if (loaded == null) {
-      loaded = new Loaded(new KafkaGroup(stored.generationOf(name), clockMs.getAsLong()));
+      loaded = new Loaded(new KafkaGroup(stored.generationOf(name), isServed, clockMs.getAsLong()));
       groups.put(name, loaded);
       measure(loaded);
       count(name, loaded, "", loaded.group.heapBytes());

@@ -24,6 +24,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +69,7 @@ public final class KafkaGroup {
   private static final long NEVER = Long.MAX_VALUE;
 
   private final KafkaMembers members;
+  private final LateTopics lateTopics;
 
   /** The deadlines of member ids that were sent with MEMBER_ID_REQUIRED and are still unused. */
   private final Map<String, Long> offeredIds = new HashMap<>();
@@ -94,8 +96,10 @@ public final class KafkaGroup {
    * Resumes a stored generation. Each member gets a full session timeout. An unfinished rebalance
    * starts again.
    */
-  public KafkaGroup(KafkaGroupRecord stored, long nowMs) {
+  public KafkaGroup(KafkaGroupRecord stored, Predicate<String> isServed, long nowMs) {
     members = new KafkaMembers(stored);
+    lateTopics = new LateTopics(members, isServed);
+    lateTopics.startGeneration();
     state = members.isEmpty() ? KAFKA_GROUP_STATE_EMPTY : stored.getState();
     generation = stored.getGeneration();
     protocolType = stored.getProtocolType();
@@ -280,7 +284,14 @@ public final class KafkaGroup {
     if (error != GroupCode.NONE) {
       return error;
     }
-    members.get(request.getSender()).renew(nowMs);
+    KafkaMember member = members.get(request.getSender());
+    member.renew(nowMs);
+    // One member's heartbeats suffice for a check that reads the subscriptions of all.
+    if (state == KAFKA_GROUP_STATE_STABLE
+        && members.isLeader(member)
+        && lateTopics.needsRebalance(nowMs)) {
+      rebalance(nowMs);
+    }
     return state == KAFKA_GROUP_STATE_JOINING ? GroupCode.REBALANCE_IN_PROGRESS : GroupCode.NONE;
   }
 
@@ -407,6 +418,7 @@ public final class KafkaGroup {
       return;
     }
     generation++;
+    lateTopics.startGeneration();
     protocol = members.isEmpty() ? "" : members.electProtocol();
     setState(members.isEmpty() ? KAFKA_GROUP_STATE_EMPTY : KAFKA_GROUP_STATE_SYNCING);
     unstored = record();
