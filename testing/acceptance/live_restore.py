@@ -151,8 +151,8 @@ def run(cluster: KafkaCluster) -> str:
         one["group"] for one in client.call("GroupService/ListGroups").get("groups", [])}, "members join", *applications.programs)
     before = applications.count()
     interrupt_restore(cluster, relay, lost)
-    applications.start(MIDDLE)
     write(client, WRITTEN_DURING)
+    applications.start(MIDDLE)
     # The applications get time to start at a wrong offset.
     time.sleep(15)
     # A consumer that has assigned its partitions in the old cluster still has its position, and may go on.
