@@ -49,6 +49,11 @@ def wait_processing(program: Program) -> Program:
 
 
 def streams_smoke(cluster: KafkaCluster, _: argparse.Namespace) -> str:
+    """Needs a machine on which the processor keeps up with the driver.
+
+    The driver reads a partition's end first, and its committed end afterwards. If the processor still commits in between,
+    the driver fails with "larger than topic endOffset".
+    """
     cluster.launch()
     for topic in SMOKE_TOPICS:
         cluster.create_topic(topic, 5)
