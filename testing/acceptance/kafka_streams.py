@@ -48,12 +48,15 @@ def wait_processing(program: Program) -> Program:
     return program
 
 
-def streams_smoke(cluster: KafkaCluster, _: argparse.Namespace) -> str:
-    """Needs a machine on which the processor keeps up with the driver.
+def has_checked_transactions(driver: Program) -> bool:
+    """The driver lists all output partitions, and then removes each one that has no open transaction."""
+    words = [line.split()[0] for line in driver.lines() if " at position " in line]
+    removed = words.count("Removing")
+    listed = len(words) - removed - words.count("Retry")
+    return 0 < removed == listed
 
-    The driver reads a partition's end first, and its committed end afterwards. If the processor still commits in between,
-    the driver fails with "larger than topic endOffset".
-    """
+
+def streams_smoke(cluster: KafkaCluster, _: argparse.Namespace) -> str:
     cluster.launch()
     for topic in SMOKE_TOPICS:
         cluster.create_topic(topic, 5)
@@ -68,6 +71,11 @@ def streams_smoke(cluster: KafkaCluster, _: argparse.Namespace) -> str:
         cluster.bounce(number)
         processor.kill()
         processor = start(f"processor-{number + 1}", "process")
+    # After its last record, the driver reads each partition's end and then its committed end. It fails with "larger than topic
+    # endOffset" if a commit falls in between. So no processor runs during that check, and the next one does the remaining work.
+    wait_processing(processor).terminate()
+    wait_for(lambda: has_checked_transactions(driver), "the driver finds no open transaction", driver, seconds=300)
+    start("processor-3", "process")
     lines = driver.finish(600)
     demand("SUCCESS" in lines, f"the driver says:\n{driver.tail()}")
     return "StreamsSmokeTest verifies all results; 2 brokers and 2 processors were killed"
