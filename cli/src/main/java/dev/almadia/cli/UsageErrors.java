@@ -5,6 +5,7 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.codec.text.Suggestions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
@@ -71,6 +72,7 @@ final class UsageErrors {
           + Suggestions.near(name, known)
               // Any letter is near any other.
               .filter(near -> !name.matches("-.") || near.equalsIgnoreCase(name))
+              .or(() -> inOneGroup(spec, name))
               .map(near -> "; did you mean '" + near + "'?")
               .orElse("");
     }
@@ -79,6 +81,17 @@ final class UsageErrors {
       text = text.replaceFirst(wording.get(0), wording.get(1));
     }
     return text + "; " + (text.endsWith(NO_BOOLEAN) ? fileHint(spec) : "") + help;
+  }
+
+  /** The full name of a command that was typed without its group, if only one group has it. */
+  private static Optional<String> inOneGroup(CommandSpec spec, String name) {
+    List<String> found =
+        spec.subcommands().values().stream()
+            .filter(group -> group.getSubcommands().containsKey(name))
+            .map(group -> group.getCommandName() + " " + name)
+            .distinct()
+            .toList();
+    return found.size() == 1 ? Optional.of(found.get(0)) : Optional.empty();
   }
 
   /** Names the flag before a surplus word, which was probably meant as its value. */

@@ -60,6 +60,7 @@ class KafkaHabitsTest {
         "topics alter a --config x | --config: 'x' is not KEY=VALUE",
         "bench consume | --topic=TOPIC is missing",
         "server | almadia server --dev",
+        "health | see: almadia --help; did you mean 'cluster health'?",
         "topicz list | there is no command 'topicz'; see: almadia --help; did you mean 'topics'?"
       })
   void aWrongCommandLineGetsOnePlainLine(String typed, String said) {
