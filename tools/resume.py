@@ -76,7 +76,8 @@ class Run:
 
     def print_list(self) -> None:
         history = passed.History(pathlib.Path.cwd())
-        stale = [name for name in self.commands if history.is_stale(self.last.get(name))]
+        missed = [name for name in self.commands if self.progress.misses.get(name, "") > self.last_date(name)]
+        stale = [name for name in self.commands if name in missed or history.is_stale(self.last.get(name))]
         width = max(map(len, self.commands))
         print(f"{'PART':{width}}  {'':5}  {'LAST PASS':{passed.DESCRIPTION_WIDTH}}  COMMAND")
         for name, command in self.commands.items():
@@ -84,7 +85,9 @@ class Run:
             last = history.describe(self.last.get(name))
             print(f"{name:{width}}  {'stale' if name in stale else '':5}  {last:{passed.DESCRIPTION_WIDTH}}  {shown}")
         print(time_left(self.due, self.last))
-        print(f"stale: {len(stale)} of {count(len(self.commands), 'part')}, without a pass on {history.wanted}")
+        if missed:
+            print(f"not passed in their last run here: {', '.join(missed)}")
+        print(f"stale: {len(stale)} of {count(len(self.commands), 'part')}, without a valid pass on {history.wanted}")
 
     def run(self, prepare: Callable[[], None], lock: int, oldest_minutes: float | None) -> None:
         deadline = time.monotonic() + (math.inf if oldest_minutes is None else oldest_minutes * 60)

@@ -222,6 +222,17 @@ class ResumeTest(unittest.TestCase):
         self.long_run("--list")
         self.assertRegex(self.output, r"\na +stale .* not in this history ")
 
+    def test_a_failure_makes_a_part_stale_until_it_passes_again(self) -> None:
+        commit = self.commit()
+        self.write_passes(*((name, commit, 2001, 1) for name in "abc"))
+        self.long_run("a", a="exit 1")
+        self.commit("echo two >source")
+        self.long_run("--list")
+        self.assertRegex(self.output, r"\nnot passed in their last run here: a\nstale: 1 of 3 parts")
+        self.long_run("a")
+        self.long_run("--list")
+        self.assertIn("stale: 0 of 3 parts", self.output)
+
     def test_the_oldest_run_first_and_a_part_that_does_not_fit_does_not_count(self) -> None:
         commit = self.commit()
         self.write_passes(("a", commit, 2002, 60), ("b", commit, 2001, 7200))
