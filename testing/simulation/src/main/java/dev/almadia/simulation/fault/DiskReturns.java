@@ -70,7 +70,8 @@ final class DiskReturns {
     Optional<Swap> harmless =
         useful.stream()
             .filter(swap -> stuck.containsAll(mounted.with(swap.broker(), swap.disk()).stuck()))
-            .findFirst();
+            .findFirst()
+            .or(() -> improvement(mounted, stuck));
     if (useful.isEmpty()) {
       swappedNanos = now;
     } else if (harmless.isPresent() || isMetadata || now - swappedNanos > COPY_NANOS) {
@@ -80,6 +81,25 @@ final class DiskReturns {
     } else {
       addReplicas();
     }
+  }
+
+  /**
+   * A swap that lets some stuck Raft group elect, and stops no other. Without it, two groups could
+   * take one broker's disks in turn for ever, while another broker's disk would serve one of them.
+   */
+  private Optional<Swap> improvement(DiskChoice mounted, List<Long> stuck) {
+    if (stuck.isEmpty()) {
+      return Optional.empty();
+    }
+    for (int broker : cluster.deployed()) {
+      for (SimDisk disk : cluster.broker(broker).disks()) {
+        List<Long> left = mounted.with(broker, disk).stuck();
+        if (!disk.isPutBack() && left.size() < stuck.size() && stuck.containsAll(left)) {
+          return Optional.of(new Swap(broker, disk));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** The fewest swaps on these brokers that let the Raft group elect; empty if none do. */

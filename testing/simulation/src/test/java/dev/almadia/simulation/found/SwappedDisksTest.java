@@ -15,6 +15,8 @@ import dev.almadia.simulation.cluster.SimBroker;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.disk.SimDisk;
 import dev.almadia.simulation.kernel.SimRandom;
+import dev.almadia.simulation.run.RunSpec;
+import dev.almadia.simulation.run.Simulator;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.TopicServiceGrpc;
 import java.util.List;
@@ -119,6 +121,14 @@ class SwappedDisksTest {
     cluster.world().network().heal();
     FOUNDERS.forEach(id -> startOn(id, real.get(id - 1)));
     rests();
+  }
+
+  /** In this run, two partitions want different disks of broker 4, and broker 3's disk is empty. */
+  @Test
+  void theOperatorReturnsADiskThatHelpsOneRaftGroupAndStopsNoOther() {
+    RunSpec spec = RunSpec.of(1003379532208L).withScenario("swapped-disks");
+
+    assertThat(new Simulator().run(spec, null).violation()).isNull();
   }
 
   private void startWithTopic() {
