@@ -7,7 +7,7 @@
 
   <groupId>dev.almadia</groupId>
   <artifactId>almadia</artifactId>
-  <version>0.6.0-SNAPSHOT</version>
+  <version>0.7.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Almadia</name>
   <description>An event-streaming broker: every partition is its own Raft group, everything is gRPC.</description>

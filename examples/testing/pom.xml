@@ -26,7 +26,7 @@
     <dependency>
       <groupId>dev.almadia</groupId>
       <artifactId>almadia-testkit</artifactId>
-      <version>0.6.0-SNAPSHOT</version>
+      <version>0.7.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -7,7 +7,7 @@ import java.util.List;
 public final class FeatureLevels {
   /** First version of each level, from level 0 on. */
   private static final List<String> FIRST_VERSIONS =
-      List.of("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0");
+      List.of("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0");
 
   /** Highest level that this software has. */
   public static final int NEWEST = FIRST_VERSIONS.size() - 1;
