@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.almadia</groupId>
     <artifactId>almadia</artifactId>
-    <version>0.6.0-SNAPSHOT</version>
+    <version>0.7.0-SNAPSHOT</version>
   </parent>
   <artifactId>almadia-proto</artifactId>
   <name>Almadia proto</name>

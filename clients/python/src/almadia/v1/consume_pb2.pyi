@@ -94,14 +94,16 @@ class ConsumeCredit(_message.Message):
     def __init__(self, records: _Optional[int] = ..., bytes: _Optional[int] = ..., partition_session_id: _Optional[int] = ...) -> None: ...
 
 class ConsumeDataLoss(_message.Message):
-    __slots__ = ["from_offset", "partition_session_id", "to_offset"]
+    __slots__ = ["deletes_missed", "from_offset", "partition_session_id", "to_offset"]
+    DELETES_MISSED_FIELD_NUMBER: _ClassVar[int]
     FROM_OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_SESSION_ID_FIELD_NUMBER: _ClassVar[int]
     TO_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    deletes_missed: bool
     from_offset: int
     partition_session_id: int
     to_offset: int
-    def __init__(self, partition_session_id: _Optional[int] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ...) -> None: ...
+    def __init__(self, partition_session_id: _Optional[int] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., deletes_missed: bool = ...) -> None: ...
 
 class ConsumeDirectReads(_message.Message):
     __slots__ = ["reads", "sent_at"]

@@ -128,10 +128,11 @@ class GetQueueGroupResponse(_message.Message):
     def __init__(self, group: _Optional[_Union[QueueGroup, _Mapping]] = ...) -> None: ...
 
 class LeasedRecord(_message.Message):
-    __slots__ = ["append_time_ms", "crc32c", "delivery_count", "last_delivery", "lease", "offset", "partition", "record"]
+    __slots__ = ["append_time_ms", "crc32c", "delivery_count", "isolated", "last_delivery", "lease", "offset", "partition", "record"]
     APPEND_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     CRC32C_FIELD_NUMBER: _ClassVar[int]
     DELIVERY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    ISOLATED_FIELD_NUMBER: _ClassVar[int]
     LAST_DELIVERY_FIELD_NUMBER: _ClassVar[int]
     LEASE_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
@@ -140,12 +141,13 @@ class LeasedRecord(_message.Message):
     append_time_ms: int
     crc32c: int
     delivery_count: int
+    isolated: bool
     last_delivery: bool
     lease: str
     offset: int
     partition: int
     record: _record_pb2.Record
-    def __init__(self, lease: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., delivery_count: _Optional[int] = ..., record: _Optional[_Union[_record_pb2.Record, _Mapping]] = ..., crc32c: _Optional[int] = ..., last_delivery: bool = ...) -> None: ...
+    def __init__(self, lease: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., delivery_count: _Optional[int] = ..., record: _Optional[_Union[_record_pb2.Record, _Mapping]] = ..., crc32c: _Optional[int] = ..., last_delivery: bool = ..., isolated: bool = ...) -> None: ...
 
 class ListDeadLettersRequest(_message.Message):
     __slots__ = ["group", "page_size", "page_token"]
