@@ -12,6 +12,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -34,6 +35,8 @@ public final class AlmadiaClient implements AutoCloseable {
   private final ScheduledThreadPoolExecutor timer;
   private final TransactionCalls transactionCalls;
   private final RecordRules rules;
+  private final OutputLedger output = new OutputLedger();
+  private final OpenMembers members;
   private final OpenProducers producers;
   private final SharedProducers shared;
 
@@ -57,7 +60,9 @@ public final class AlmadiaClient implements AutoCloseable {
         new TransactionCalls(
             calls, timeout, new ProducerPool(this::stagingProducer, timer), tracer);
     this.rules = new RecordRules(brokers);
-    this.producers = new OpenProducers(options.flushTimeout());
+    ExitHook hook = new ExitHook(this::atExit);
+    this.members = new OpenMembers(hook);
+    this.producers = new OpenProducers(options.flushTimeout(), hook, output);
     this.shared = new SharedProducers(topic -> producer(topic, ProducerOptions.defaults()), timer);
   }
 
@@ -132,17 +137,19 @@ public final class AlmadiaClient implements AutoCloseable {
 
   /** Creates a producer for one topic. It sends nothing before the first record. */
   public Producer producer(String topic, ProducerOptions wanted) {
-    Producer producer = producer(topic, wanted, tracer);
+    Producer producer = producer(topic, wanted, tracer, output);
     producers.add(producer.core());
     return producer;
   }
 
-  private Producer producer(String topic, ProducerOptions wanted, SafeTracer sends) {
+  private Producer producer(
+      String topic, ProducerOptions wanted, SafeTracer sends, @Nullable OutputLedger ledger) {
     return Producer.open(
         new ProducerContext(brokers, timer, topic, options.withListener(wanted)),
         sends,
         rules,
-        producers);
+        producers,
+        ledger);
   }
 
   /**
@@ -217,7 +224,7 @@ public final class AlmadiaClient implements AutoCloseable {
   private Producer stagingProducer(ProducerPool.Key key) {
     int partitions = partitionsOf(key.topic());
     // The transaction traces its records, whose futures never complete.
-    Producer producer = producer(key.topic(), key.options(), SafeTracer.NONE);
+    Producer producer = producer(key.topic(), key.options(), SafeTracer.NONE, null);
     producer.core().setPartitions(partitions);
     return producer;
   }
@@ -231,11 +238,11 @@ public final class AlmadiaClient implements AutoCloseable {
    * Creates an exactly-once consumer whose transactions have this timeout and these producer
    * options. See {@link #exactlyOnce(ConsumerOptions)}.
    */
-  public ExactlyOnceConsumer exactlyOnce(ConsumerOptions wanted, TransactionOptions output) {
+  public ExactlyOnceConsumer exactlyOnce(ConsumerOptions wanted, TransactionOptions results) {
     return new ExactlyOnceConsumer(
         context(wanted.withExactlyOnce(), true),
         transactionCalls,
-        output.withGroup(wanted.membership().getGroup()));
+        results.withGroup(wanted.membership().getGroup()));
   }
 
   /** Subscribes with the default options. See {@link #subscribe(String, List, ReadOptions)}. */
@@ -266,7 +273,15 @@ public final class AlmadiaClient implements AutoCloseable {
 
   private ConsumerContext context(ConsumerOptions wanted, boolean isPolled) {
     return new ConsumerContext(
-        brokers, leaders, timer, timeout, options.withListener(wanted), isPolled, tracer);
+        brokers,
+        leaders,
+        timer,
+        timeout,
+        options.withListener(wanted),
+        isPolled,
+        tracer,
+        output,
+        members);
   }
 
   /**
@@ -322,16 +337,57 @@ public final class AlmadiaClient implements AutoCloseable {
   }
 
   /**
-   * Waits for the records of {@link #send}, and up to {@link ClientOptions#flushTimeout} for those
-   * of other open producers. It then cancels all calls in flight and closes the connections, within
+   * Flushes all producers of this client, including those of {@link #send}. See {@link
+   * Producer#flush}.
+   *
+   * @return false on timeout, or if the thread was interrupted
+   * @throws AlmadiaException once, if a record has failed unseen
+   */
+  public boolean flush(Duration atMost) {
+    boolean isDone = producers.flush(atMost);
+    raiseUnseen();
+    return isDone;
+  }
+
+  private void raiseUnseen() {
+    try {
+      output.raiseUnseen();
+    } finally {
+      producers.updateHook();
+    }
+  }
+
+  /**
+   * Closes the consumers and workers, whose handlers can send until they have ended. It then waits
+   * for the records of {@link #send}, and up to {@link ClientOptions#flushTimeout} for those of
+   * other open producers. Last, it cancels all calls in flight and closes the connections, within
    * about two seconds.
+   *
+   * @throws AlmadiaException if the close of a consumer fails, or a record has failed unseen; the
+   *     client is closed even so
    */
   @Override
   public void close() {
+    List<RuntimeException> failures = new ArrayList<>(members.close());
     shared.close();
     producers.close();
     transactionCalls.close();
     timer.shutdownNow();
     brokers.close();
+    try {
+      raiseUnseen();
+    } catch (AlmadiaException e) {
+      failures.add(e);
+    }
+    if (!failures.isEmpty()) {
+      RuntimeException first = failures.remove(0);
+      failures.forEach(first::addSuppressed);
+      throw first;
+    }
+  }
+
+  private void atExit() {
+    members.closeAtExit().forEach(FailureLog::errorAtExit);
+    producers.flushAtExit();
   }
 }

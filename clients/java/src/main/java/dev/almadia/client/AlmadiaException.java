@@ -154,6 +154,12 @@ public final class AlmadiaException extends RuntimeException {
     return new AlmadiaException(parsed, other, operation, where, this);
   }
 
+  /** Returns a copy whose message begins with more text. */
+  AlmadiaException withPrefix(String prefix) {
+    Parsed parsed = new Parsed(code, prefix + text(), reason, metadata, retryDelay, trailers);
+    return new AlmadiaException(parsed, outcome, operation, where, this);
+  }
+
   /** Returns a copy for a request in which so many more records precede the one that is named. */
   AlmadiaException withRecordMovedBy(int count) {
     String position = metadata.getOrDefault("record", "");

@@ -15,6 +15,8 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param options the caller's options
  * @param isPolled true if the application polls, false if it has a handler
  * @param tracer the client's tracer
+ * @param output the records that the client's producers have queued
+ * @param members the client's open consumers and workers
  */
 record ConsumerContext(
     BrokerConnections brokers,
@@ -23,7 +25,9 @@ record ConsumerContext(
     Duration timeout,
     ConsumerOptions options,
     boolean isPolled,
-    SafeTracer tracer) {
+    SafeTracer tracer,
+    OutputLedger output,
+    OpenMembers members) {
   /**
    * Default interval of the broker's progress messages. Three intervals are shorter than the 6 s
    * after which a group gives up a member whose broker is silent.

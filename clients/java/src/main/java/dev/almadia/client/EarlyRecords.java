@@ -6,7 +6,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +25,7 @@ final class EarlyRecords {
       @Nullable Integer partition,
       long bytes,
       long sinceNanos,
-      CompletableFuture<Acknowledged> future) {}
+      SendFuture<Acknowledged> future) {}
 
   private final Deque<Early> waiting = new ArrayDeque<>();
 

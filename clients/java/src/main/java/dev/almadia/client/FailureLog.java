@@ -63,6 +63,12 @@ final class FailureLog {
     warn(what + reason, what + " (" + reason + "): " + failure.getMessage() + ". " + remedy, null);
   }
 
+  /** Reports a failure that nobody can catch any more. Logging frameworks may be closed by now. */
+  static void errorAtExit(RuntimeException failure) {
+    String reason = failure instanceof AlmadiaException known ? reasonOf(known) : "INTERNAL";
+    System.err.println("almadia: error at exit (" + reason + "): " + failure.getMessage());
+  }
+
   static String reasonOf(AlmadiaException failure) {
     return failure.reason().isEmpty() ? failure.code().name() : failure.reason();
   }

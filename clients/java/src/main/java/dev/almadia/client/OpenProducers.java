@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Flushes the producers that a program has not closed, when their client closes or the JVM exits.
@@ -13,14 +12,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class OpenProducers {
   private final Duration timeout;
+  private final ExitHook hook;
+  private final OutputLedger output;
   private final Set<ProducerCore> open = new HashSet<>();
 
-  /** Registered only while a producer is open, because it keeps the client from being collected. */
-  private @Nullable Thread hook;
-
-  /** With a timeout of zero, nothing happens at the JVM's exit. */
-  OpenProducers(Duration timeout) {
+  /** With a timeout of zero, the producers need nothing at the JVM's exit. */
+  OpenProducers(Duration timeout, ExitHook hook, OutputLedger output) {
     this.timeout = timeout;
+    this.hook = hook;
+    this.output = output;
   }
 
   /**
@@ -28,56 +28,55 @@ final class OpenProducers {
    * their files in hooks of their own.
    */
   boolean isExiting() {
-    if (timeout.isZero()) {
-      return false;
-    }
-    try {
-      boolean unused = Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
-      return false;
-    } catch (IllegalStateException inProgress) {
-      return true;
-    }
+    return !timeout.isZero() && ExitHook.isExiting();
   }
 
   synchronized void add(ProducerCore producer) {
     open.add(producer);
-    if (hook == null && !timeout.isZero()) {
-      hook = new Thread(this::flushAtExit, "almadia-exit-flush");
-      try {
-        Runtime.getRuntime().addShutdownHook(hook);
-      } catch (IllegalStateException inProgress) {
-        // Another hook has made the producer, and must close it.
-      }
-    }
+    updateHook();
   }
 
   synchronized void remove(ProducerCore producer) {
     open.remove(producer);
-    if (open.isEmpty() && hook != null) {
-      try {
-        boolean unused = Runtime.getRuntime().removeShutdownHook(hook);
-      } catch (IllegalStateException inProgress) {
-        // It runs, and finds nothing to flush.
-      }
-      hook = null;
-    }
+    updateHook();
+  }
+
+  /** A producer that has closed itself may leave a failure that the exit must report. */
+  synchronized void updateHook() {
+    hook.setNeeded(this, !timeout.isZero() && (!open.isEmpty() || output.unseen() != null));
+  }
+
+  /** Waits for the records that are queued so far. Returns false on a timeout or an interrupt. */
+  boolean flush(Duration atMost) {
+    long beganNanos = System.nanoTime();
+    List<ProducerCore> all = snapshot();
+    all.forEach(producer -> producer.flush(Duration.ZERO));
+    return all.stream()
+        .allMatch(producer -> producer.flush(atMost.minusNanos(System.nanoTime() - beganNanos)));
   }
 
   /** It closes nothing: the program's own hooks may still send. */
-  private void flushAtExit() {
+  void flushAtExit() {
+    if (timeout.isZero()) {
+      return;
+    }
     List<ProducerCore> all = snapshot();
-    flush(all);
+    drain(all);
     all.forEach(ProducerCore::logUnacknowledged);
+    AlmadiaException unseen = output.unseen();
+    if (unseen != null) {
+      FailureLog.errorAtExit(unseen);
+    }
   }
 
-  /** Records that are not acknowledged in time fail, which is logged. */
+  /** Records that are not acknowledged in time fail. */
   void close() {
     List<ProducerCore> all = snapshot();
-    flush(all.stream().filter(producer -> producer.bufferedBytes() > 0).toList());
+    drain(all);
     all.forEach(ProducerCore::closeNow);
   }
 
-  private void flush(List<ProducerCore> producers) {
+  private void drain(List<ProducerCore> producers) {
     long endNanos = System.nanoTime() + timeout.toNanos();
     producers.forEach(producer -> producer.flush(Duration.ZERO));
     producers.forEach(producer -> producer.drain(Duration.ofNanos(endNanos - System.nanoTime())));

@@ -13,7 +13,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -36,9 +35,9 @@ final class PendingBatch {
   @Nullable Receipts transaction;
 
   private final List<Record> building = new ArrayList<>();
-  private final List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
+  private final List<SendFuture<Acknowledged>> futures = new ArrayList<>();
   private @Nullable OpaqueRecordBatch sealed;
-  private @Nullable CompletableFuture<ProduceStreamAck> whole;
+  private @Nullable SendFuture<ProduceStreamAck> whole;
   private int wholeCount;
   private long bytes;
   private int setBytes;
@@ -107,7 +106,7 @@ final class PendingBatch {
       @Nullable Integer partition,
       PreparedBatch prepared,
       long sinceNanos,
-      CompletableFuture<ProduceStreamAck> future) {
+      SendFuture<ProduceStreamAck> future) {
     OpaqueRecordBatch batch = prepared.opaque();
     PendingBatch made = new PendingBatch(partition, sinceNanos, Codec.CODEC_UNSPECIFIED);
     made.withIds = prepared.hasIds() ? new BitSet() : null;
@@ -193,7 +192,7 @@ final class PendingBatch {
   }
 
   /** Adds a record that takes so many bytes in the set. */
-  void add(Record record, long recordBytes, CompletableFuture<Acknowledged> future) {
+  void add(Record record, long recordBytes, SendFuture<Acknowledged> future) {
     int size = record.getSerializedSize();
     building.add(record);
     bytes += recordBytes;
@@ -330,7 +329,8 @@ final class PendingBatch {
       return;
     }
     if (whole != null) {
-      whole.complete(ack);
+      completeWhole(whole, ack, where);
+      settle();
       return;
     }
     // A resend of a stored batch has only duplicates, by its sequences and whatever its ids say.
@@ -351,9 +351,9 @@ final class PendingBatch {
       }
     }
     // Never hang: a record that the answer left out has an unknown outcome.
-    for (CompletableFuture<Acknowledged> future : futures) {
+    for (SendFuture<Acknowledged> future : futures) {
       if (!future.isDone()) {
-        future.completeExceptionally(
+        future.fail(
             AlmadiaException.local(
                 Status.Code.INTERNAL,
                 "the acknowledgement does not name this record",
@@ -362,10 +362,22 @@ final class PendingBatch {
                 where));
       }
     }
+    settle();
+  }
+
+  /** The acknowledgement reports the failure of a part, and the program must check it. */
+  private static void completeWhole(
+      SendFuture<ProduceStreamAck> future, ProduceStreamAck ack, String where) {
+    for (PartitionResult result : ack.getResultsList()) {
+      if (result.hasFailure()) {
+        future.countFailure(failureOf(result, where));
+      }
+    }
+    future.complete(ack);
   }
 
   private void complete(
-      CompletableFuture<Acknowledged> future,
+      SendFuture<Acknowledged> future,
       PartitionResult result,
       int place,
       boolean isById,
@@ -384,12 +396,15 @@ final class PendingBatch {
               maybeApplied && firstSequence == 0));
       return;
     }
+    future.fail(failureOf(result, where));
+  }
+
+  private static AlmadiaException failureOf(PartitionResult result, String where) {
     Outcome outcome =
         result.getOutcome() == WriteOutcome.WRITE_OUTCOME_NOT_APPLIED
             ? Outcome.NOT_APPLIED
             : Outcome.UNKNOWN;
-    future.completeExceptionally(
-        AlmadiaException.ofPart(result.getFailure(), outcome, "ProduceStream", where));
+    return AlmadiaException.ofPart(result.getFailure(), outcome, "ProduceStream", where);
   }
 
   /** The error of every record. A batch that was sent before without an answer stays unknown. */
@@ -403,9 +418,14 @@ final class PendingBatch {
     if (transaction != null) {
       transaction.fail(error);
     }
-    futures.forEach(future -> future.completeExceptionally(error));
+    futures.forEach(future -> future.fail(error));
     if (whole != null) {
-      whole.completeExceptionally(error);
+      whole.fail(error);
     }
+    settle();
+  }
+
+  private void settle() {
+    OutputLedger.settle(whole == null ? futures : List.of(whole));
   }
 }

@@ -48,14 +48,22 @@ public final class Producer implements AutoCloseable {
   }
 
   private Producer(
-      ProducerContext context, SafeTracer tracer, RecordRules rules, OpenProducers others) {
-    this.core = new ProducerCore(this, context, tracer, rules, others);
+      ProducerContext context,
+      SafeTracer tracer,
+      RecordRules rules,
+      OpenProducers others,
+      @Nullable OutputLedger output) {
+    this.core = new ProducerCore(this, context, tracer, rules, others, output);
   }
 
-  /** Creates a producer and notifies its listener. */
+  /** Creates a producer and notifies its listener. That of a transaction has no ledger. */
   static Producer open(
-      ProducerContext context, SafeTracer tracer, RecordRules rules, OpenProducers others) {
-    Producer producer = new Producer(context, tracer, rules, others);
+      ProducerContext context,
+      SafeTracer tracer,
+      RecordRules rules,
+      OpenProducers others,
+      @Nullable OutputLedger output) {
+    Producer producer = new Producer(context, tracer, rules, others, output);
     producer.core.announce(producer);
     return producer;
   }
@@ -181,9 +189,13 @@ public final class Producer implements AutoCloseable {
    * callbacks have run. It does not wait for records that are sent after this call began.
    *
    * @return false on timeout, or if the thread was interrupted
+   * @throws AlmadiaException once, if a record has failed unseen: the program has neither waited
+   *     for its future, nor given that future a callback for failures
    */
   public boolean flush(Duration timeout) {
-    return core.flush(timeout);
+    boolean isDone = core.flush(timeout);
+    core.raiseUnseen();
+    return isDone;
   }
 
   /** The bytes of records that are neither acknowledged nor failed yet. */
@@ -191,9 +203,14 @@ public final class Producer implements AutoCloseable {
     return core.bufferedBytes();
   }
 
-  /** Flushes for at most the delivery timeout, then fails the remaining records. */
+  /**
+   * Flushes for at most the delivery timeout, then fails the remaining records.
+   *
+   * @throws AlmadiaException as {@link #flush} does; the producer is closed even so
+   */
   @Override
   public void close() {
     core.close();
+    core.raiseUnseen();
   }
 }

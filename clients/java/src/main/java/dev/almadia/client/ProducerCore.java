@@ -16,6 +16,8 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -37,6 +39,10 @@ final class ProducerCore {
   private final SafeTracer tracer;
   private final RecordRules rules;
   private final OpenProducers others;
+  private final ScheduledExecutorService timer;
+
+  /** Null for the producer of a transaction, whose commit reports its failures. */
+  private final OutputLedger.@Nullable Account account;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
@@ -65,6 +71,9 @@ final class ProducerCore {
 
   private final BatchLimits limits;
 
+  /** Whether a flush or a commit waits for the early records, so that they must not linger. */
+  private boolean isEarlyAwaited;
+
   /** Whether a thread is waiting in {@link #positions}. */
   private boolean positionsWanted;
 
@@ -87,12 +96,15 @@ final class ProducerCore {
       ProducerContext context,
       SafeTracer tracer,
       RecordRules rules,
-      OpenProducers others) {
+      OpenProducers others,
+      @Nullable OutputLedger output) {
     this.handle = new WeakReference<>(handle);
     this.rules = rules;
     this.others = others;
     this.tracer = tracer;
     this.topic = context.topic();
+    this.timer = context.timer();
+    this.account = output == null ? null : output.account(topic, this::endLingerSoon);
     this.options = context.options();
     this.clock = context.brokers().clock();
     this.listener = new SafeListener(topic, options.listener(), clock, others::isExiting);
@@ -158,13 +170,13 @@ final class ProducerCore {
         : append(record, partition, sinceNanos, known);
   }
 
-  private CompletableFuture<Acknowledged> append(
+  private SendFuture<Acknowledged> append(
       Record record,
       @Nullable Integer partition,
       long sinceNanos,
       @Nullable AlmadiaException known) {
     long recordBytes = (long) record.getSerializedSize() + Producer.SET_FRAME_BYTES;
-    CompletableFuture<Acknowledged> future = new CompletableFuture<>();
+    SendFuture<Acknowledged> future = new SendFuture<>();
     boolean isQuiet = false;
     lock.lock();
     try {
@@ -173,7 +185,7 @@ final class ProducerCore {
       EarlyRecords.Early given =
           new EarlyRecords.Early(record, partition, recordBytes, sinceNanos, future);
       if (refusal != null) {
-        bufferedBytes += recordBytes;
+        queued(future, recordBytes);
         fail(given, refusal);
         return future;
       }
@@ -182,7 +194,7 @@ final class ProducerCore {
       } else {
         isQuiet = accumulator.append(given);
       }
-      bufferedBytes += recordBytes;
+      queued(future, recordBytes);
       return future;
     } finally {
       if (isQuiet) {
@@ -198,17 +210,38 @@ final class ProducerCore {
       throw new IllegalArgumentException(
           "an idempotent producer's batches must name their partition");
     }
-    CompletableFuture<ProduceStreamAck> future = new CompletableFuture<>();
+    SendFuture<ProduceStreamAck> future = new SendFuture<>();
     long sinceNanos = System.nanoTime();
     lock.lock();
     try {
       awaitRoom(batch.bytes(), sinceNanos);
-      bufferedBytes += batch.bytes();
+      queued(future, batch.bytes());
       accumulator.appendPrepared(PendingBatch.ofReady(partition, batch, sinceNanos, future));
       return future;
     } finally {
       unlock();
     }
+  }
+
+  private void queued(SendFuture<?> future, long bytes) {
+    bufferedBytes += bytes;
+    if (account != null) {
+      account.add(future);
+    }
+  }
+
+  /** Uses the timer, because the caller may hold a lock under which no callback must run. */
+  private void endLingerSoon() {
+    try {
+      timer.execute(() -> locked(this::endLinger));
+    } catch (RejectedExecutionException e) {
+      // The client is closed, and has settled all records.
+    }
+  }
+
+  private void endLinger() {
+    isEarlyAwaited = !early.isEmpty();
+    accumulator.endLinger();
   }
 
   private void awaitRoom(long recordBytes, long sinceNanos) {
@@ -284,6 +317,7 @@ final class ProducerCore {
 
   /** Seals and sends all open batches. Releases the lock briefly. */
   private void sendAll() {
+    isEarlyAwaited = !early.isEmpty();
     accumulator.sealAll();
     unlock();
     lock.lock();
@@ -355,6 +389,17 @@ final class ProducerCore {
     closeNow();
   }
 
+  /** Throws a failure that the program has not seen. */
+  void raiseUnseen() {
+    try {
+      if (account != null) {
+        account.raiseUnseen();
+      }
+    } finally {
+      others.updateHook();
+    }
+  }
+
   /** Reports the records that the JVM's exit leaves behind. */
   void logUnacknowledged() {
     long bytes = bufferedBytes();
@@ -372,7 +417,6 @@ final class ProducerCore {
           }
           accumulator.sealAll();
           closed = true;
-          completions.add(() -> others.remove(this));
           completions.add(
               () ->
                   listener.closed(
@@ -382,6 +426,7 @@ final class ProducerCore {
               ProducerErrors.notSent(Status.Code.CANCELLED, "the producer was closed");
           early.takeAll().forEach(given -> fail(given, over));
           routes.close(over);
+          completions.add(() -> others.remove(this));
         });
   }
 
@@ -401,6 +446,10 @@ final class ProducerCore {
         }
         accumulator.setPartitions(session.topicId(), session.partitions());
         early.takeAll().forEach(accumulator::append);
+        if (isEarlyAwaited) {
+          isEarlyAwaited = false;
+          accumulator.endLinger();
+        }
       }
       changed.signalAll();
     }
@@ -591,7 +640,8 @@ final class ProducerCore {
     completions.add(
         () -> {
           listener.failed(given, failure);
-          given.future().completeExceptionally(failure);
+          given.future().fail(failure);
+          OutputLedger.settle(List.of(given.future()));
         });
   }
 

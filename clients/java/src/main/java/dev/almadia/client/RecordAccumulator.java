@@ -211,11 +211,16 @@ final class RecordAccumulator {
         if (leftNanos > 0) {
           lingerAwaited = maybeSchedule(this::checkLinger, leftNanos);
         } else {
-          lingered.addAll(building.keySet());
+          endLinger();
         }
         return;
       }
     }
+  }
+
+  /** Ends the linger of all open batches. They leave with the next round. */
+  void endLinger() {
+    lingered.addAll(building.keySet());
   }
 
   /** Returns false if the client is closed. Nothing is sent any more then. */

@@ -39,15 +39,19 @@ final class SafeTracer {
   }
 
   CompletableFuture<Acknowledged> send(
-      String topic, Record record, Function<Record, CompletableFuture<Acknowledged>> send) {
+      String topic, Record record, Function<Record, SendFuture<Acknowledged>> send) {
     CompletableFuture<Acknowledged> result = new CompletableFuture<>();
     try {
-      CompletableFuture<Acknowledged> sent =
+      SendFuture<Acknowledged> sent =
           send.apply(getOr(() -> tracer.send(topic, record, result), record));
-      var unused =
-          sent.handle(
-              (ack, failure) ->
-                  failure == null ? result.complete(ack) : result.completeExceptionally(failure));
+      sent.observe(
+          (ack, failure) -> {
+            if (failure == null) {
+              result.complete(ack);
+            } else {
+              result.completeExceptionally(failure);
+            }
+          });
       return sent;
     } catch (RuntimeException e) {
       result.completeExceptionally(e);

@@ -89,6 +89,6 @@ final class SharedProducers {
       all = List.copyOf(byTopic.values());
       byTopic.clear();
     }
-    all.forEach(shared -> shared.producer.close());
+    all.forEach(shared -> shared.producer.core().close());
   }
 }

@@ -287,7 +287,7 @@ class DirectProducerTest {
           new RecordAccumulator(context, new BatchLimits("t", 100, clock), null, Runnable::run);
       for (int partition = 0; partition < 100; partition++) {
         accumulator.append(
-            new EarlyRecords.Early(record("v"), partition, 10, 0, new CompletableFuture<>()));
+            new EarlyRecords.Early(record("v"), partition, 10, 0, new SendFuture<>()));
       }
 
       assertThat(timer.getQueue()).hasSize(1);

@@ -201,7 +201,8 @@ class ProducerTest {
                 new ProducerContext(brokers, timer, "t", NO_LINGER),
                 SafeTracer.NONE,
                 new RecordRules(brokers),
-                new OpenProducers(Duration.ZERO))) {
+                new OpenProducers(Duration.ZERO, new ExitHook(() -> {}), new OutputLedger()),
+                null)) {
       CountDownLatch given = new CountDownLatch(1);
       var busy = timer.submit(() -> given.await(HANG_SECONDS, TimeUnit.SECONDS));
       List<CompletableFuture<Acknowledged>> together = new ArrayList<>();
@@ -228,7 +229,8 @@ class ProducerTest {
                 new ProducerContext(brokers, timer, "t", NO_LINGER),
                 SafeTracer.NONE,
                 new RecordRules(brokers),
-                new OpenProducers(Duration.ZERO))) {
+                new OpenProducers(Duration.ZERO, new ExitHook(() -> {}), new OutputLedger()),
+                null)) {
       assertThat(producer.send(record("first"))).succeedsWithin(HANG);
       CountDownLatch acknowledged = new CountDownLatch(1);
       var busy = timer.submit(() -> acknowledged.await(HANG_SECONDS, TimeUnit.SECONDS));

@@ -120,8 +120,7 @@ class SendTest {
   private static List<Acknowledged> acknowledge(
       boolean wasResent, PartitionResult.Builder... results) {
     PendingBatch batch = new PendingBatch(0, 0, Codec.CODEC_UNSPECIFIED);
-    List<CompletableFuture<Acknowledged>> futures =
-        List.of(new CompletableFuture<>(), new CompletableFuture<>());
+    List<SendFuture<Acknowledged>> futures = List.of(new SendFuture<>(), new SendFuture<>());
     batch.add(withId("a"), 1, futures.get(0));
     batch.add(JOB, 1, futures.get(1));
     batch.firstSequence = 1;
