@@ -7,6 +7,8 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.queue.Leasing;
 import dev.almadia.broker.partition.core.queue.QueueFacts;
 import dev.almadia.broker.partition.core.queue.QueueLeader;
@@ -232,6 +234,7 @@ final class QueueLane {
         number,
         config,
         memory.openMax(config),
+        Features.isUsed(Feature.ISOLATED_JOBS, broker.image()),
         view.logStartOffset(),
         partition.stableEnd(view),
         broker.wallMillis(),

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Last deliveries, workers and open jobs on three real brokers. */
+/** Isolated jobs, workers and open jobs on three real brokers. */
 @Order(1)
 @Tag("integration")
 class OpenJobsTest {
@@ -69,11 +69,11 @@ class OpenJobsTest {
   }
 
   @Test
-  void oneBusyWorkerDrainsForALastDeliveryWhileOtherPartitionsHaveWork() {
+  void oneBusyWorkerDrainsForAnIsolatedJobWhileOtherPartitionsHaveWork() {
     QueueCalls queue =
         queue("last", 2, QueueConfig.newBuilder().setMaxDeliveries(2).setBackoffMaxMs(0));
     queue.produce(1, "poison");
-    queue.settle(queue.take(1).get(0), SETTLE_ACTION_RELEASE);
+    queue.crashOnNext();
 
     // A broker hears of each partition by itself, and meanwhile serves from those that it knows.
     await()
@@ -88,15 +88,16 @@ class OpenJobsTest {
 
     LeasedRecord last = ask(at(2, "last"), "one", false).getRecords(0);
     assertThat(values(List.of(last))).containsExactly("poison");
-    assertThat(last.getLastDelivery()).isTrue();
+    assertThat(last.getIsolated()).isTrue();
   }
 
   @Test
-  void aWaitingBusyWorkerIsToldOfALastDelivery() throws Exception {
+  void aWaitingBusyWorkerIsToldOfAnIsolatedJob() throws Exception {
     QueueCalls queue =
-        queue("told", 1, QueueConfig.newBuilder().setMaxDeliveries(2).setBackoffMaxMs(0));
+        queue("told", 1, QueueConfig.newBuilder().setMaxDeliveries(3).setBackoffMaxMs(0));
     queue.produce(0, "poison");
-    LeasedRecord first = queue.take(1).get(0);
+    queue.crashOnNext();
+    LeasedRecord second = queue.take(1).get(0);
     var waiting =
         QueueServiceGrpc.newFutureStub(cluster.channel(2))
             .receive(queue.request().setWorker("one").setBusy(true).setMaxWaitMs(30_000).build());
@@ -105,7 +106,7 @@ class OpenJobsTest {
             () ->
                 info(queue).getWorkersList().stream().anyMatch(one -> one.getName().equals("one")));
 
-    queue.settle(first, SETTLE_ACTION_RELEASE);
+    queue.settle(second, SETTLE_ACTION_RELEASE);
 
     assertThat(waiting.get().getEmptyReason())
         .isEqualTo(QueueEmptyReason.QUEUE_EMPTY_REASON_LAST_DELIVERY);

@@ -100,6 +100,14 @@ record QueueCalls(Channel channel, String group, String topic) {
     return taken;
   }
 
+  /** Takes a record with a short lease, and waits until that has expired. */
+  void crashOnNext() {
+    update(QueueConfig.newBuilder().setLeaseMs(1_000));
+    take(1);
+    update(QueueConfig.newBuilder().setLeaseMs(3_600_000));
+    await().until(() -> stats().getLeased() == 0);
+  }
+
   SettleResult settle(LeasedRecord record, SettleAction action) {
     return settle(List.of(record), action, ByteString.EMPTY).get(0);
   }

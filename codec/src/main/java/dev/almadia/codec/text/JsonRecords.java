@@ -54,6 +54,7 @@ public final class JsonRecords implements RecordInput {
           "lease",
           "deliveryCount",
           "lastDelivery",
+          "isolated",
           "decodeError");
 
   private static final String BASE64 = "Base64";
@@ -322,7 +323,13 @@ public final class JsonRecords implements RecordInput {
         case "keyMessageName" -> key.origin.setMessageName(json.nextString());
         case "messageName" -> value.origin.setMessageName(json.nextString());
         case "storedKey" -> key.origin.getStoredBuilder().setKey(base64(field));
-        case "topic", "transactionId", "lease", "deliveryCount", "lastDelivery", "decodeError" ->
+        case "topic",
+            "transactionId",
+            "lease",
+            "deliveryCount",
+            "lastDelivery",
+            "isolated",
+            "decodeError" ->
             json.skipValue();
         case "offset" -> {
           isCopy = true;

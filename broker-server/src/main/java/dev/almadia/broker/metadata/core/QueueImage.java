@@ -24,7 +24,10 @@ public record QueueImage(StoredQueueGroup group, StoredQueue queue, TopicImage t
   public static final int TOPIC_QUEUES_MAX = 64;
 
   private static final int LEASE_MS = 30_000;
-  private static final int DELIVERIES = 5;
+
+  /** With the default back-off, the last of them comes more than 18 minutes after the first. */
+  private static final int DELIVERIES = 12;
+
   private static final int BACKOFF_MIN_MS = 1_000;
   private static final int BACKOFF_MAX_MS = 300_000;
   private static final int OPEN = 10_000;
@@ -62,7 +65,10 @@ public record QueueImage(StoredQueueGroup group, StoredQueue queue, TopicImage t
     return null;
   }
 
-  /** Stored groups lack their defaults, so these never change. */
+  /**
+   * Stored groups lack their defaults, so a changed default reaches existing groups. The replay of
+   * the metadata depends on that of max_open, which must never change.
+   */
   public static QueueConfig withDefaults(QueueConfig given) {
     return QueueConfig.newBuilder()
         .setLeaseMs(LEASE_MS)

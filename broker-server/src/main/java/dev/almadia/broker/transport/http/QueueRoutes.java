@@ -165,6 +165,9 @@ final class QueueRoutes {
     if (leased.getLastDelivery()) {
       json.addProperty("lastDelivery", true);
     }
+    if (leased.getIsolated()) {
+      json.addProperty("isolated", true);
+    }
     return DecodedJson.line(json, leased.getRecord(), decoded);
   }
 

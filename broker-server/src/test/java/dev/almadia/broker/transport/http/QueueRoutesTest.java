@@ -127,13 +127,17 @@ class QueueRoutesTest {
   }
 
   @Test
-  void aWorkerPostponesAndGetsItsLastDeliveryOnlyWhenIdle() throws Exception {
-    String queue = queue("last", ",maxDeliveries:2", "a");
+  void aWorkerPostponesAndGetsAnIsolatedJobOnlyWhenIdle() throws Exception {
+    String queue = queue("last", ",maxDeliveries:3", "a");
+    rpc("QueueService/UpdateQueueGroup", "{group:last,config:{leaseMs:1000}}");
+    lease(queue);
+    rpc("QueueService/UpdateQueueGroup", "{group:last,config:{leaseMs:3600000}}");
     post(lease(queue) + "/postpone?delay=1ms");
     post(lease(queue) + "/release?delay=0&reason=" + "x".repeat(1_001));
 
     assertThat(post(queue + "/receive?worker=ann&busy").text()).contains("LAST_DELIVERY");
-    assertThat(post(queue + "/receive?worker=ann").text()).contains("\"lastDelivery\":true");
+    assertThat(post(queue + "/receive?worker=ann").text())
+        .contains("\"lastDelivery\":true,\"isolated\":true");
     assertThat(rpc("QueueService/ListJobs", "{group:last,topic:last}").toString())
         .contains("\"holder\":\"ann\"", "\"" + "x".repeat(1_000) + "\"");
   }

@@ -134,7 +134,9 @@ public enum Feature {
   /** A broker registers the address of each of its Kafka listeners. */
   KAFKA_LISTENERS("kafka-listeners", 5),
   /** The cluster has defaults for new topics, and a topic remembers which of them it took. */
-  TOPIC_DEFAULTS("topic-defaults", 5);
+  TOPIC_DEFAULTS("topic-defaults", 5),
+  /** A job's row says whether one of its leases has expired. */
+  ISOLATED_JOBS("isolated-jobs", 6);
 
   private final String apiName;
   private final int level;

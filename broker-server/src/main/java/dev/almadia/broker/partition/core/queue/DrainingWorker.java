@@ -4,9 +4,8 @@ package dev.almadia.broker.partition.core.queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one busy worker that gets no records, so that it becomes idle and takes a last delivery.
- * Without it, a last delivery would wait as long as all workers have other work. One thread at a
- * time.
+ * The one busy worker that gets no records, so that it becomes idle and takes an isolated record.
+ * Without it, that record would wait as long as all workers have other work. One thread at a time.
  */
 final class DrainingWorker {
   /** It asks again every second. */

@@ -55,11 +55,11 @@ public final class Leasing {
   /**
    * The offsets that have to be read before so many records or bytes can be leased.
    *
-   * @param idleCalls the number of calls that may take a last delivery
+   * @param idleCalls the number of calls that may take an isolated record
    */
   public List<Long> missing(int recordsMax, long bytesMax, int idleCalls) {
     List<Long> missing = new ArrayList<>();
-    Iterator<Long> last = rows.readyLast.iterator();
+    Iterator<Long> last = rows.readyIsolated.iterator();
     long lastBytes = 0;
     for (int left = Math.min(idleCalls, queue.lastDeliveries(facts));
         left > 0 && lastBytes < bytesMax;
@@ -116,14 +116,14 @@ public final class Leasing {
       if (row == null) {
         continue;
       }
-      // The last delivery comes alone, so that a record that crashes workers takes no others along.
-      boolean isLast = step.isLast(row.deliveries() + 1);
+      // A record that may crash workers comes alone in the end, so that it takes no others along.
+      boolean isIsolated = rows.isIsolated(row);
       bytes += found.getSerializedSize() + OVERHEAD_BYTES;
-      if (answer.getRecordsCount() > 0 && (isLast || bytes > call.getMaxBytes())) {
+      if (answer.getRecordsCount() > 0 && (isIsolated || bytes > call.getMaxBytes())) {
         break;
       }
       answer.addRecords(deliver(row, found, call.getWorker()));
-      if (isLast) {
+      if (isIsolated) {
         break;
       }
     }
@@ -138,10 +138,10 @@ public final class Leasing {
         !rows.ready.isEmpty()
             ? rows.ready.first()
             : queue.openable(facts) > 0 ? queue.nextOffset : NONE;
-    if (call.getBusy() || rows.readyLast.isEmpty()) {
+    if (call.getBusy() || rows.readyIsolated.isEmpty()) {
       return forAny;
     }
-    long last = rows.readyLast.first();
+    long last = rows.readyIsolated.first();
     // With an earlier record, the draining worker would be busy again.
     return queue.draining.is(call.getWorker()) ? last : Math.min(last, forAny);
   }
@@ -158,8 +158,8 @@ public final class Leasing {
   }
 
   private LeasedRecord deliver(QueueRow row, LeasedRecord found, String worker) {
-    boolean isLast = rows.awaitsLast(row);
-    if (isLast && queue.draining.is(worker)) {
+    boolean isIsolated = rows.isIsolated(row);
+    if (isIsolated && queue.draining.is(worker)) {
       queue.draining.clear();
     }
     queue.notes.leased(row.offset(), worker, facts.wallMs());
@@ -169,7 +169,8 @@ public final class Leasing {
     return found.toBuilder()
         .setPartition(facts.partition())
         .setDeliveryCount(row.deliveries() + 1)
-        .setLastDelivery(isLast)
+        .setLastDelivery(row.deliveries() > 0 && step.isLast(row.deliveries() + 1))
+        .setIsolated(isIsolated)
         .setLease(
             new LeaseToken(facts.raftGroupId(), queue.id, row.offset(), step.number())
                 .encode(scope))

@@ -47,8 +47,8 @@ final class OpenRows {
   /** The offsets that any worker can lease now. */
   final NavigableSet<Long> ready = new TreeSet<>();
 
-  /** The offsets that only an idle worker can lease now, for their last delivery. */
-  final NavigableSet<Long> readyLast = new TreeSet<>();
+  /** The offsets that only an idle worker can lease now, because they are isolated. */
+  final NavigableSet<Long> readyIsolated = new TreeSet<>();
 
   final NavigableSet<Long> dead = new TreeSet<>();
   final NavigableSet<Long> held = new TreeSet<>();
@@ -65,14 +65,14 @@ final class OpenRows {
     if (most != deliveriesMax) {
       deliveriesMax = most;
       ready.clear();
-      readyLast.clear();
+      readyIsolated.clear();
       slots.values().forEach(this::checkReady);
     }
   }
 
-  /** Whether the record has failed before, and its next delivery is its last. */
-  boolean awaitsLast(QueueRow row) {
-    return deliveriesMax > 0 && row.deliveries() >= Math.max(1, deliveriesMax - 1);
+  /** Whether the record may have crashed a worker, and its next delivery is its last. */
+  boolean isIsolated(QueueRow row) {
+    return row.hasExpired() && deliveriesMax > 0 && row.deliveries() + 1 >= deliveriesMax;
   }
 
   /** Adds, replaces or removes a row. The end of the lease counts only for a leased one. */
@@ -84,7 +84,7 @@ final class OpenRows {
         key == QueueRow.NO_KEY ? null : keys.computeIfAbsent(key, unused -> new KeyLine());
     Long first = line == null || line.offsets.isEmpty() ? row.offset() : line.offsets.first();
     ready.remove(first);
-    readyLast.remove(first);
+    readyIsolated.remove(first);
     if (old != null) {
       index(old, line, false);
     }
@@ -132,7 +132,7 @@ final class OpenRows {
     }
     KeyLine line = keys.get(row.key());
     if (line == null || (line.taken == 0 && line.offsets.first() == row.offset())) {
-      (awaitsLast(row) ? readyLast : ready).add(row.offset());
+      (isIsolated(row) ? readyIsolated : ready).add(row.offset());
     }
   }
 
@@ -196,7 +196,7 @@ final class OpenRows {
       return JobState.JOB_STATE_DELAYED;
     }
     return row.key() == QueueRow.NO_KEY
-            || (awaitsLast(row) ? readyLast : ready).contains(row.offset())
+            || (isIsolated(row) ? readyIsolated : ready).contains(row.offset())
         ? JobState.JOB_STATE_READY
         : JobState.JOB_STATE_BEHIND_KEY;
   }
@@ -219,7 +219,7 @@ final class OpenRows {
   }
 
   int readyCount() {
-    return ready.size() + readyLast.size();
+    return ready.size() + readyIsolated.size();
   }
 
   /** The number of records that workers and their transactions have. */

@@ -11,6 +11,7 @@ import dev.almadia.v1.TopicConfig;
  *
  * @param config with all defaults
  * @param openMax max_open, or less if memory is short
+ * @param storesExpiries whether all brokers keep {@link QueueRow#hasExpired}
  * @param endOffset the end of the records whose fate is known
  */
 public record QueueFacts(
@@ -18,6 +19,7 @@ public record QueueFacts(
     int partition,
     QueueConfig config,
     int openMax,
+    boolean storesExpiries,
     long logStartOffset,
     long endOffset,
     long wallMs,

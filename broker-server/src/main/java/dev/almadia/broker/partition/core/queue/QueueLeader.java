@@ -84,7 +84,7 @@ public final class QueueLeader {
 
   /** The records that wait for an idle worker. */
   public int lastDeliveries(QueueFacts facts) {
-    return facts.config().getPaused() ? 0 : rows.readyLast.size();
+    return facts.config().getPaused() ? 0 : rows.readyIsolated.size();
   }
 
   /** As {@link DrainingWorker#name}. */

@@ -12,37 +12,50 @@ import java.util.Collection;
  * @param holder empty unless a transaction holds the row
  */
 public record QueueRow(
-    long offset, RowState state, int deliveries, long lease, long timeMs, int key, String holder) {
+    long offset,
+    RowState state,
+    int deliveries,
+    long lease,
+    long timeMs,
+    int key,
+    String holder,
+    boolean hasExpired) {
   /** The key of a record that is free of key order. */
   static final int NO_KEY = 0;
 
   static QueueRow waiting(long offset, int key, long dueMs) {
-    return new QueueRow(offset, RowState.ROW_STATE_WAITING, 0, 0, dueMs, key, "");
+    return new QueueRow(offset, RowState.ROW_STATE_WAITING, 0, 0, dueMs, key, "", false);
   }
 
   QueueRow finished() {
-    return new QueueRow(offset, RowState.ROW_STATE_UNSPECIFIED, 0, 0, 0, NO_KEY, "");
+    return new QueueRow(offset, RowState.ROW_STATE_UNSPECIFIED, 0, 0, 0, NO_KEY, "", false);
   }
 
   QueueRow leased(long step, long leaseMs) {
-    return new QueueRow(offset, RowState.ROW_STATE_LEASED, deliveries + 1, step, leaseMs, key, "");
+    return new QueueRow(
+        offset, RowState.ROW_STATE_LEASED, deliveries + 1, step, leaseMs, key, "", hasExpired);
   }
 
   QueueRow returned() {
-    return new QueueRow(offset, RowState.ROW_STATE_WAITING, deliveries - 1, lease, 0, key, "");
+    return new QueueRow(
+        offset, RowState.ROW_STATE_WAITING, deliveries - 1, lease, 0, key, "", hasExpired);
   }
 
   QueueRow in(RowState next, long nextTimeMs) {
-    return new QueueRow(offset, next, deliveries, lease, nextTimeMs, key, "");
+    return new QueueRow(offset, next, deliveries, lease, nextTimeMs, key, "", hasExpired);
   }
 
   /** The row after an operator's change, which no earlier lease may settle. */
   QueueRow revoked() {
-    return new QueueRow(offset, state, deliveries, 0, timeMs, key, holder);
+    return new QueueRow(offset, state, deliveries, 0, timeMs, key, holder, hasExpired);
+  }
+
+  QueueRow withExpired(boolean next) {
+    return new QueueRow(offset, state, deliveries, lease, timeMs, key, holder, next);
   }
 
   QueueRow heldBy(String transaction) {
-    return new QueueRow(offset, state, deliveries, lease, timeMs, key, transaction);
+    return new QueueRow(offset, state, deliveries, lease, timeMs, key, transaction, hasExpired);
   }
 
   boolean isFinished() {
@@ -74,7 +87,8 @@ public record QueueRow(
         run.getLease(),
         run.getTimeMs(),
         run.getKeysCount() == 0 ? NO_KEY : run.getKeys(position),
-        run.getHolder());
+        run.getHolder(),
+        run.getHasExpired());
   }
 
   /** Adds rows, which are in offset order, to a step. */
@@ -89,7 +103,8 @@ public record QueueRow(
                 .setDeliveries(row.deliveries)
                 .setLease(row.lease)
                 .setTimeMs(row.timeMs)
-                .setHolder(row.holder);
+                .setHolder(row.holder)
+                .setHasExpired(row.hasExpired);
       }
       run.setCount(run.getCount() + 1);
       if (row.key != NO_KEY) {
@@ -105,6 +120,7 @@ public record QueueRow(
         && lease == run.getLease()
         && timeMs == run.getTimeMs()
         && (key == NO_KEY) == (run.getKeysCount() == 0)
+        && hasExpired == run.getHasExpired()
         && holder.equals(run.getHolder());
   }
 }

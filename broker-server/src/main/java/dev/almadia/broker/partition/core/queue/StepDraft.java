@@ -110,7 +110,7 @@ public final class StepDraft {
 
   void put(QueueRow row) {
     rows.put(row, facts.leaseEndMs(row.timeMs()));
-    changed.put(row.offset(), row);
+    changed.put(row.offset(), facts.storesExpiries() ? row : row.withExpired(false));
     if (row.isFinished()) {
       queue.notes.remove(row.offset());
     }
@@ -216,9 +216,14 @@ public final class StepDraft {
     return delayMs == 0 ? 0 : facts.wallMs() + delayMs + 1;
   }
 
+  private long leastBackoffMs(QueueRow row) {
+    return Math.min(
+        (long) facts.config().getBackoffMinMs() << Math.min(row.deliveries() - 1, DOUBLINGS_MAX),
+        facts.config().getBackoffMaxMs());
+  }
+
   private long backoffMs(QueueRow row) {
-    long baseMs =
-        (long) facts.config().getBackoffMinMs() << Math.min(row.deliveries() - 1, DOUBLINGS_MAX);
+    long baseMs = leastBackoffMs(row);
     // Fibonacci hashing spreads the records that failed together.
     long jitterMs =
         (((row.offset() + number()) * 0x9E3779B97F4A7C15L) >>> Integer.SIZE) % (baseMs / 4 + 1);
@@ -344,7 +349,9 @@ public final class StepDraft {
   public void expire() {
     for (QueueRow row; (row = rows.firstExpired(facts.monotonicMs())) != null; ) {
       noteFailure(row, expiryOf(row), "");
-      retry(row, 0);
+      // Without a back-off, workers that keep crashing in an outage would use up the deliveries.
+      long delayMs = row.hasExpired() ? Math.max(0, leastBackoffMs(row) - row.timeMs()) : 0;
+      retry(row.withExpired(true), delayMs);
     }
     if (queue.lastDeliveries(facts) == 0) {
       queue.draining.clear();

@@ -47,6 +47,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules of one queue in one partition, in virtual time. */
 class StepDraftTest {
@@ -62,6 +64,7 @@ class StepDraftTest {
   private final TopicConfig.Builder topicConfig = TopicConfig.newBuilder();
   private long startOffset;
   private long index;
+  private boolean isUpgraded = true;
 
   @Test
   void aLeaseLastsItsWholePeriodFromEachRenewal() {
@@ -126,7 +129,7 @@ class StepDraftTest {
   }
 
   @Test
-  void theLastDeliveryComesAloneAndIsThenDiscarded() {
+  void theLastDeliveryAfterAnExpiryComesAloneAndIsThenDiscarded() {
     config.setMaxDeliveries(2);
     produce("a", "b");
     receive(2);
@@ -274,32 +277,99 @@ class StepDraftTest {
   }
 
   @Test
-  void oneBusyWorkerDrainsAndTheOthersPassTheLastDelivery() {
-    failOnce();
+  void withOneAttemptACallGetsManyRecords() {
+    config.setMaxDeliveries(1);
+    produce("a", "b", "c");
+    assertThat(offsetsAfter(0)).containsExactly(0L, 1L, 2L);
+  }
+
+  @Test
+  void theLastDeliveriesOfReleasedRecordsGoTogetherToABusyWorker() {
+    config.setMaxDeliveries(2).setBackoffMaxMs(0);
+    produce("a", "b");
+    receive(2).forEach(one -> settle(one, SETTLE_ACTION_RELEASE));
+
+    assertThat(receive(ReceiveRequest.newBuilder().setMaxRecords(9).setBusy(true)).getRecordsList())
+        .hasSize(2)
+        .allMatch(one -> one.getLastDelivery() && !one.getIsolated());
+  }
+
+  @Test
+  void anExpiryIsRememberedThroughReleasesAndFailovers() {
+    config.setMaxDeliveries(3).setBackoffMaxMs(0);
+    produce("a");
+    receive(1);
+    nowMs += 1_001;
+    LeasedRecord second = receive(1).get(0);
+    assertThat(second.getIsolated()).isFalse();
+    settle(second, SETTLE_ACTION_RELEASE);
+    failOver();
+
+    assertThat(ask("one", false)).isEqualTo("0 isolated");
+  }
+
+  @Test
+  void onlyARepeatedExpiryWaitsForTheRestOfItsBackOff() {
+    config.setBackoffMinMs(2_000);
+    produce("a");
+    receive(1);
+
+    assertThat(offsetsAfter(1_001)).containsExactly(0L);
+    assertThat(offsetsAfter(1_001)).isEmpty();
+    assertThat(offsetsAfter(3_000)).isEmpty();
+    assertThat(offsetsAfter(1)).containsExactly(0L);
+  }
+
+  @Test
+  void beforeTheUpgradeOnlyTheLeaderKnowsOfAnExpiry() {
+    isUpgraded = false;
+    crashOnce();
+
+    assertThat(ask("one", false)).isEqualTo("0 isolated");
+    assertThat(table.state().getSteps(0).getRuns(0).getHasExpired()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theDefaultRetriesOutlastAnOutageOf15Minutes(boolean workersCrash) {
+    config.clearLeaseMs().setDeadLetterTopic("dead").setMaxOpen(4);
+    produce("a", "b", "c", "d", "e", "f", "g", "h");
+    for (; nowMs < 15 * 60_000; nowMs += 500) {
+      for (LeasedRecord one : receive(9)) {
+        if (!workersCrash) {
+          settle(one, SETTLE_ACTION_RELEASE);
+        }
+      }
+    }
+    assertThat(stats().getDead()).isZero();
+  }
+
+  @Test
+  void oneBusyWorkerDrainsAndTheOthersPassTheIsolatedRecord() {
+    crashOnce();
     produce("b");
     assertThat(ask("one", true)).isEqualTo("drain");
     assertThat(ask("two", true)).isEqualTo("1");
     assertThat(ask("two", true)).isEmpty();
     assertThat(ask("one", true)).isEqualTo("drain");
-    assertThat(ask("three", false)).isEqualTo("0 last");
+    assertThat(ask("three", false)).isEqualTo("0 isolated");
     assertThat(ask("one", true)).isEmpty();
   }
 
   @Test
-  void aDrainedWorkerGetsTheLastDeliveryBeforeEarlierRecords() {
+  void aDrainedWorkerGetsTheIsolatedRecordBeforeEarlierRecords() {
     config.setMaxDeliveries(2).setBackoffMaxMs(0);
     produce("a", "b");
-    List<LeasedRecord> both = receive(2);
-    settle(both.get(0), SETTLE_ACTION_RETURN);
-    settle(both.get(1), SETTLE_ACTION_RELEASE);
+    settle(receive(2).get(0), SETTLE_ACTION_RETURN);
+    nowMs += 1_001;
     assertThat(ask("one", true)).isEqualTo("drain");
-    assertThat(ask("one", false)).isEqualTo("1 last");
+    assertThat(ask("one", false)).isEqualTo("1 isolated");
   }
 
   @Test
   void aSilentDrainingWorkerIsReplaced() {
+    crashOnce();
     config.setLeaseMs(60_000);
-    failOnce();
     ask("one", true);
     nowMs += 3_000;
     assertThat(ask("two", true)).isEmpty();
@@ -310,7 +380,7 @@ class StepDraftTest {
 
   @Test
   void aSlowDrainingWorkerIsReplacedByOneThatHasTwiceAsLong() {
-    failOnce();
+    crashOnce();
     ask("one", true);
     nowMs += 1_000;
     assertThat(ask("one", true)).isEqualTo("drain");
@@ -322,8 +392,8 @@ class StepDraftTest {
   }
 
   @Test
-  void lastDeliveriesFollowTheSettingsOfTheGroup() {
-    failOnce();
+  void isolationFollowsTheSettingsOfTheGroup() {
+    crashOnce();
     config.setPaused(true);
     assertThat(ask("one", true)).isEmpty();
     config.setPaused(false).setMaxDeliveries(3);
@@ -415,6 +485,19 @@ class StepDraftTest {
     assertThat(leader.notes().bytes()).isZero();
   }
 
+  private void failOver() {
+    table.restore(table.state());
+    leader = null;
+  }
+
+  /** Offset 0 is then isolated. */
+  private void crashOnce() {
+    config.setMaxDeliveries(2);
+    produce("a");
+    receive(1);
+    nowMs += 1_001;
+  }
+
   /** Offset 0 then waits for its last delivery. */
   private void failOnce() {
     config.setMaxDeliveries(2).setBackoffMaxMs(0);
@@ -425,7 +508,7 @@ class StepDraftTest {
         null);
   }
 
-  /** Returns the offset and whether it is a last delivery, "drain", or nothing. */
+  /** Returns the offset and whether it is isolated, "drain", or nothing. */
   private String ask(String worker, boolean isBusy) {
     ReceiveResponse answer =
         receive(ReceiveRequest.newBuilder().setMaxRecords(1).setWorker(worker).setBusy(isBusy));
@@ -435,7 +518,7 @@ class StepDraftTest {
           : "";
     }
     return answer.getRecords(0).getOffset()
-        + (answer.getRecords(0).getLastDelivery() ? " last" : "");
+        + (answer.getRecords(0).getIsolated() ? " isolated" : "");
   }
 
   private List<OpenJob> list(ListJobsRequest.Builder request) {
@@ -531,6 +614,7 @@ class StepDraftTest {
             0,
             queue.config(),
             queue.config().getMaxOpen(),
+            isUpgraded,
             startOffset,
             log.lastKey() + 1,
             nowMs,

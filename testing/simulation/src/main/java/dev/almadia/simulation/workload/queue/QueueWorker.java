@@ -82,7 +82,7 @@ final class QueueWorker {
   }
 
   void receive() {
-    // In the end it is idle only when asked, so a last delivery that starves stops the drain.
+    // In the end it is idle only when asked, so an isolated job that starves stops the drain.
     boolean isBusy = !isDraining && (world.clients.isStopping() || random.chance(0.5));
     isDraining = false;
     var begun = world.begin(caller, group.name(), PartitionId.UNKNOWN, Receive.NOTHING);
@@ -129,8 +129,14 @@ final class QueueWorker {
       String text = "delivery " + count + " of offset " + one.getOffset();
       if (one.getLastDelivery() != isLast) {
         broken.accept("a last delivery says that it is one", text);
-      } else if (isLast && isBusy) {
-        broken.accept("a busy worker gets no last delivery", text);
+      } else if (one.getIsolated()) {
+        world.clients.counts().add("queue isolated", "ok");
+        if (!isLast || isBusy || records.size() > 1) {
+          broken.accept(
+              "an isolated job is a last delivery, and comes alone to an idle worker", text);
+        }
+      } else if (isLast) {
+        world.clients.counts().add("queue last delivery among others", "ok");
       }
     }
   }
@@ -155,11 +161,6 @@ final class QueueWorker {
     begun.complete(
         call -> new QueueCall(call.call(), queue, world.jobs.partition(lane.partition()), got));
     world.clients.counts().add("queue receive", "ok");
-    if (records.size() > 1
-        && records.stream()
-            .anyMatch(one -> one.getDeliveryCount() == group.config().getMaxDeliveries())) {
-      world.clients.responseChecks().broken("G16", "the last delivery comes alone", got.toString());
-    }
     work(records.stream().map(one -> new Lease(lane, one.getOffset(), one.getLease())).toList());
   }
 
