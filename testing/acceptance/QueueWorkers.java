@@ -58,7 +58,7 @@ public final class QueueWorkers {
       new Thread(new QueueWorkers(channels, "ordered", i % channels.size())::work).start();
     }
     long number = 0;
-    ProducerOptions once = ProducerOptions.defaults().withTransientProducerId();
+    ProducerOptions once = ProducerOptions.defaults();
     try (AlmadiaClient client = AlmadiaClient.connect(args[0]);
         Producer plain = client.producer("plain", once);
         Producer ordered = client.producer("ordered", once)) {

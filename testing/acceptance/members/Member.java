@@ -32,13 +32,6 @@ public final class Member {
                 TimeUnit.SECONDS.sleep(slowSeconds);
               }
             });
-    Runtime.getRuntime()
-        .addShutdownHook(
-            new Thread(
-                () -> {
-                  consumer.close();
-                  client.close();
-                }));
     consumer.ended().join();
   }
 

@@ -15,8 +15,7 @@ final class PacedProducer {
     ProducerOptions options =
         ProducerOptions.defaults()
             .withBatchBytes(Integer.parseInt(args[7]))
-            .withLinger(Duration.ofMillis(Long.parseLong(args[8])))
-            .withTransientProducerId();
+            .withLinger(Duration.ofMillis(Long.parseLong(args[8])));
     Pacer pacer = new Pacer();
     try (AlmadiaClient client = AlmadiaClient.connect(args[6]);
         Producer producer = client.producer(args[0], options)) {

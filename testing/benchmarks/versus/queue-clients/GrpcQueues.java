@@ -55,7 +55,7 @@ final class GrpcQueues implements QueueClient {
         ProducerOptions.defaults()
             .withBatchBytes(batchBytes)
             .withLinger(Duration.ofMillis(lingerMillis));
-    producer = client.producer(topic.name(), options.withTransientProducerId());
+    producer = client.producer(topic.name(), options);
     return (partition, value) ->
         producer.send(
             Record.newBuilder().setValue(UnsafeByteOperations.unsafeWrap(value)).build(),

@@ -5,12 +5,14 @@ import dev.almadia.client.Acknowledged;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ConsumerOptions;
+import dev.almadia.client.GroupConsumer;
 import dev.almadia.client.Producer;
 import dev.almadia.client.ProducerOptions;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -49,10 +51,26 @@ final class DemoTraffic {
             .build();
     var unused =
         client.admin().createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
-    var unusedMember = client.consumer(ConsumerOptions.of(GROUP, TOPIC), record -> {});
-    Thread thread = new Thread(this::run, "almadia-demo-traffic");
+    GroupConsumer member = client.consumer(ConsumerOptions.of(GROUP, TOPIC));
+    startDaemon("almadia-demo-reader", () -> read(member));
+    startDaemon("almadia-demo-traffic", this::run);
+  }
+
+  private static void startDaemon(String name, Runnable task) {
+    Thread thread = new Thread(task, name);
     thread.setDaemon(true);
     thread.start();
+  }
+
+  /** It polls, because the exit would wait for a member with a handler, whose brokers end too. */
+  private static void read(GroupConsumer member) {
+    while (!member.ended().isDone()) {
+      try {
+        var unused = member.poll(Duration.ofMillis(RETRY_MS));
+      } catch (AlmadiaException e) {
+        // The user may have deleted the topic or its records. The other partitions go on.
+      }
+    }
   }
 
   private void run() {

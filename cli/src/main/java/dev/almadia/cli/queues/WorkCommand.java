@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
     name = "work",
     description = {
       "Run a command for each record of a queue, without a shell.",
-      "Exit code 0 accepts the record, 65 rejects it, and any other releases it for a retry. The end of its standard error becomes the job's error. The lease is renewed while the command runs, and a job's final attempt runs alone.",
+      "Exit code 0 accepts the record, 65 rejects it, and any other releases it for a retry. The end of its standard error becomes the job's error. The lease is renewed while the command runs, and the final attempt of a job whose lease has expired runs alone.",
       "The command gets the value on standard input, and these variables after the prefix ALMADIA_JOB_: GROUP, TOPIC, PARTITION, OFFSET, TIMESTAMP, DELIVERY (from 1), HEADERS (JSON), KEY and RECORD_ID. The last two end in _BASE64 if they are not text. NO_VALUE is 1 for a record without a value, and LAST_DELIVERY is 1 on the final attempt. MESSAGE_NAME is the Protobuf message of a decoded value. OMITTED names those that were left out for exceeding 64 KiB.",
       "After Ctrl-C or SIGTERM no command starts, and the running ones get --grace. A terminal sends Ctrl-C to them too. If one is cut short, its record returns and the delivery does not count."
     },
@@ -104,8 +104,8 @@ final class WorkCommand extends ClientCommand {
       names = "--grace",
       paramLabel = "TIME",
       converter = Units.TimeConverter.class,
-      description = "When stopping, end commands that still run after this time (default 30s)")
-  private Duration grace = Duration.ofSeconds(30);
+      description = "When stopping, end commands that still run after this time (default 20s)")
+  private Duration grace = Duration.ofSeconds(20);
 
   @Option(
       names = "--job-timeout",

@@ -609,14 +609,7 @@ public final class Admin {
    * Watches cluster events. See {@link ClusterWatch}.
    *
    * @param includePresent whether to start with an event for each broker and running operation
-   */
-  public ClusterWatch watchCluster(boolean includePresent) {
-    return watchCluster(includePresent, 0);
-  }
-
-  /**
-   * Watches the cluster, and begins with this many past events, at most 1,000. See {@link
-   * #watchCluster(boolean)}.
+   * @param recentEvents how many past events come first; at most 1,000
    */
   public ClusterWatch watchCluster(boolean includePresent, int recentEvents) {
     return new ClusterWatch(

@@ -36,6 +36,7 @@ public final class AlmadiaClient implements AutoCloseable {
   private final TransactionCalls transactionCalls;
   private final RecordRules rules;
   private final OutputLedger output = new OutputLedger();
+  private final LeaseMarks leaseMarks = new LeaseMarks(output);
   private final OpenMembers members;
   private final OpenProducers producers;
   private final SharedProducers shared;
@@ -58,7 +59,7 @@ public final class AlmadiaClient implements AutoCloseable {
     timer.setRemoveOnCancelPolicy(true);
     this.transactionCalls =
         new TransactionCalls(
-            calls, timeout, new ProducerPool(this::stagingProducer, timer), tracer);
+            calls, timeout, new ProducerPool(this::stagingProducer, timer), tracer, leaseMarks);
     this.rules = new RecordRules(brokers);
     ExitHook hook = new ExitHook(this::atExit);
     this.members = new OpenMembers(hook);
@@ -76,21 +77,7 @@ public final class AlmadiaClient implements AutoCloseable {
     return new AlmadiaClient(options, TimeoutClock.SYSTEM);
   }
 
-  /**
-   * Creates a client with the defaults of {@link ClientOptions}.
-   *
-   * @param addresses 1 to 100 bootstrap brokers
-   * @param timeout for each blocking call, including retries; 1 ms to 24 h
-   * @throws IllegalArgumentException if a value is out of range
-   */
-  public static AlmadiaClient connect(List<HostAndPort> addresses, Duration timeout) {
-    return connect(ClientOptions.to(addresses).timeout(timeout).build());
-  }
-
-  /**
-   * Connects to comma-separated addresses, with a timeout of 10 s. See {@link #connect(List,
-   * Duration)}.
-   */
+  /** Connects to comma-separated addresses, with the defaults of {@link ClientOptions}. */
   public static AlmadiaClient connect(String addresses) {
     return connect(ClientOptions.to(addresses).build());
   }
@@ -262,13 +249,16 @@ public final class AlmadiaClient implements AutoCloseable {
 
   /** Returns the plain calls on a queue group's topic. */
   public QueueClient queue(String group, String topic) {
-    return new QueueClient(calls, timeout, group, topic);
+    return new QueueClient(calls, timeout, leaseMarks, group, topic);
   }
 
   /** Passes the records of a queue to the handler until the worker is closed. */
   public Worker worker(WorkerOptions wanted, JobHandler handler) {
     QueueClient queue = queue(wanted.group(), wanted.topic());
-    return Worker.start(new Worker.Context(queue, timer, brokers.clock(), tracer), wanted, handler);
+    return Worker.start(
+        new Worker.Context(queue, timer, brokers.clock(), tracer, output, members),
+        wanted,
+        handler);
   }
 
   private ConsumerContext context(ConsumerOptions wanted, boolean isPolled) {
@@ -296,9 +286,8 @@ public final class AlmadiaClient implements AutoCloseable {
 
   /**
    * Appends one batch and waits for the result. Retries on the next broker only if the batch was
-   * certainly not applied. A batch for several partitions can succeed in part, so set {@code
-   * require_all_parts}, or check the outcome of each result. Brokers of 0.4.0 and older ignore that
-   * field.
+   * certainly not applied. A batch for several partitions fails unless all its parts are stored. If
+   * {@code require_all_parts} is false, or unset before 0.7.0, check each result instead.
    *
    * @throws AlmadiaException on failure, with the write's outcome
    */

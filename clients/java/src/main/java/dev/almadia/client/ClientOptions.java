@@ -254,8 +254,8 @@ public final class ClientOptions {
 
     /**
      * Sets how long producers that are still open are flushed when the client closes or the JVM
-     * exits; 0 to 24 h. Default 5 s. What is left then is reported. With 0 there is no shutdown
-     * hook.
+     * exits; 0 to 24 h. Default 5 s. What is left then is reported. With 0, producers need no
+     * shutdown hook.
      */
     public Builder flushTimeout(Duration duration) {
       check(

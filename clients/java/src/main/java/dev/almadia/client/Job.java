@@ -4,6 +4,7 @@ package dev.almadia.client;
 import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.Settlement;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -21,6 +22,14 @@ public final class Job {
   private final LeasedRecord leased;
   private final ConsumedRecord consumed;
   private final long removalMs;
+  private final OutputLedger output;
+
+  /** Stands for the job in the ledger, which must not keep the record in memory. */
+  private final Object token = new Object();
+
+  /** The ledger's mark when the handler began. */
+  private volatile long beginMark;
+
   private @Nullable Settlement chosen;
   private boolean isInTransaction;
   private boolean isCommitting;
@@ -35,7 +44,8 @@ public final class Job {
   /** The reason of its release once it has exceeded the time limit. */
   private @Nullable String overdue;
 
-  Job(QueueClient queue, LeasedRecord leased, long removalMs) {
+  Job(QueueClient queue, LeasedRecord leased, long removalMs, OutputLedger output) {
+    this.output = output;
     this.removalMs = removalMs;
     this.queue = queue;
     this.leased = leased;
@@ -71,8 +81,8 @@ public final class Job {
   }
 
   /**
-   * Whether the record has failed before, and is dead if it fails again. The worker runs such a job
-   * alone. Always false with brokers of 0.3.0.
+   * Whether the record has failed before, and is dead if it fails again. Always false with brokers
+   * of 0.3.0.
    */
   public boolean isLastDelivery() {
     return leased.getLastDelivery();
@@ -120,8 +130,8 @@ public final class Job {
 
   /**
    * Whether the handler should end now. At the time limit and the close timeout, the worker also
-   * interrupts it. When the lease is lost it does not, and a handler that has seen true here no
-   * longer accepts the job by returning. Unlike the thread's flag, this stays true.
+   * interrupts it. When the lease is lost it does not. A handler that is interrupted, or has seen
+   * true here, accepts nothing, however it ends. Unlike the thread's flag, this stays true.
    */
   public synchronized boolean isCancelled() {
     wasToldOfLoss = isLeaseLost;
@@ -188,7 +198,23 @@ public final class Job {
     }
   }
 
-  /** The worker stops. If the handler throws from now on, the job is given back. */
+  /** Runs the handler, and attributes the records that its thread sends to this job. */
+  void run(JobHandler handler) throws Exception {
+    beginMark = output.mark();
+    OutputLedger.setCurrentJob(token);
+    try {
+      handler.handle(this);
+    } finally {
+      OutputLedger.setCurrentJob(null);
+    }
+  }
+
+  /** Completes when the records that count for this job so far are stored. */
+  CompletableFuture<Void> outputStored() {
+    return output.stored(beginMark, output.mark(), token);
+  }
+
+  /** The worker stops. The job is given back, unless its handler chooses another action. */
   synchronized void cancel() {
     isCancelled = true;
   }
@@ -228,8 +254,23 @@ public final class Job {
     isInTransaction = true;
   }
 
-  synchronized void commitStarts() {
+  /** Returns a future that completes when the transaction may accept the job, or else fails. */
+  synchronized CompletableFuture<Void> commitStarts() {
+    if (mayBeUnfinished()) {
+      return CompletableFuture.failedFuture(
+          AlmadiaException.local(
+              Status.Code.CANCELLED,
+              "job " + this + " is cancelled, so no transaction can accept it; it runs again",
+              Outcome.NOT_APPLIED,
+              "Transaction",
+              ""));
+    }
     isCommitting = true;
+    return outputStored();
+  }
+
+  private boolean mayBeUnfinished() {
+    return isCancelled || wasToldOfLoss;
   }
 
   synchronized void commitStarted(CompletableFuture<?> answer) {
@@ -256,7 +297,10 @@ public final class Job {
     var unused = TransactionErrors.await(answer);
   }
 
-  /** Returns what to tell the broker; null if a transaction has accepted the job. */
+  /**
+   * Returns what to tell the broker; null if a transaction has accepted the job. An accept must
+   * wait for {@link #outputStored}.
+   */
   synchronized @Nullable Settlement end(@Nullable Throwable failure) {
     hasEnded = true;
     if (isCommitted()) {
@@ -269,7 +313,7 @@ public final class Job {
       return chosen;
     }
     if (failure == null) {
-      return wasToldOfLoss ? Settlements.giveBack(lease()) : Settlements.accept(lease());
+      return mayBeUnfinished() ? Settlements.giveBack(lease()) : Settlements.accept(lease());
     }
     return isCancelled
         ? Settlements.giveBack(lease())

@@ -24,7 +24,7 @@ final class OutputLedger {
   /** The records of one producer. */
   final class Account {
     final String topic;
-    private final Runnable endLinger;
+    private volatile Runnable endLinger;
 
     /** Under the producer's lock. */
     private @Nullable Run open;
@@ -43,6 +43,11 @@ final class OutputLedger {
         open = run;
       }
       record.run = run;
+    }
+
+    /** Lets go of the producer, so that a future which the program keeps does not hold it. */
+    void close() {
+      endLinger = () -> {};
     }
 
     /** Throws a failure of this producer that the program has not seen. It does so once. */

@@ -417,6 +417,9 @@ final class ProducerCore {
           }
           accumulator.sealAll();
           closed = true;
+          if (account != null) {
+            account.close();
+          }
           completions.add(
               () ->
                   listener.closed(

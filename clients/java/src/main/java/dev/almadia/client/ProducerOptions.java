@@ -231,11 +231,6 @@ public record ProducerOptions(
     return withId(id);
   }
 
-  /** Enables idempotence with a random id that lasts only as long as the producer. */
-  public ProducerOptions withTransientProducerId() {
-    return withId(ProducerSession.TRANSIENT);
-  }
-
   /**
    * Disables idempotence and {@code direct}. A batch without a response fails, or may be duplicated
    * with {@code resend}. The current broker hashes the keys, unless {@code direct} is enabled

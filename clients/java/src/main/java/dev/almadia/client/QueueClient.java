@@ -16,11 +16,15 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -30,6 +34,9 @@ import org.slf4j.LoggerFactory;
  * <p>Calls are repeated on the next broker within the client's timeout, even after a lost answer.
  * The methods for one lease throw an {@link AlmadiaException} if it is not settled, such as
  * LEASE_LOST. A repeated accept succeeds.
+ *
+ * <p>An accept first waits for the records that the client has queued since the lease arrived. It
+ * fails if one of them has failed, unless the program has waited for that record.
  */
 public final class QueueClient {
   /** The most that one call may carry. */
@@ -42,13 +49,15 @@ public final class QueueClient {
 
   private final UnaryCalls calls;
   private final Duration timeout;
+  private final LeaseMarks marks;
   private final String group;
   private final String topic;
   private final FailureLog log =
       new FailureLog(LoggerFactory.getLogger(QueueClient.class), System::nanoTime);
   private final Removals removals;
 
-  QueueClient(UnaryCalls calls, Duration timeout, String group, String topic) {
+  QueueClient(UnaryCalls calls, Duration timeout, LeaseMarks marks, String group, String topic) {
+    this.marks = marks;
     this.calls = calls;
     this.timeout = timeout;
     this.group = group;
@@ -100,6 +109,7 @@ public final class QueueClient {
                 timeout.plusMillis(waitMs),
                 ATTEMPT.plusMillis(waitMs)));
     removals.remember(answer);
+    marks.remember(answer);
     return answer;
   }
 
@@ -230,8 +240,12 @@ public final class QueueClient {
   public List<SettleResult> settle(List<Settlement> settlements) {
     List<Settlement> sent = new ArrayList<>();
     Map<Integer, SettleResult> refused = new TreeMap<>();
+    AlmadiaException unstored = awaitOutput(settlements);
     for (Settlement settlement : settlements) {
-      AlmadiaException refusal = removals.check(settlement);
+      AlmadiaException refusal =
+          unstored != null && Settlements.isAccept(settlement)
+              ? unstored
+              : removals.check(settlement);
       if (refusal == null) {
         sent.add(settlement);
       } else {
@@ -244,6 +258,35 @@ public final class QueueClient {
     }
     refused.forEach(results::add);
     return List.copyOf(results);
+  }
+
+  /** Waits for the output of the accepted jobs. Returns why it is not stored; null if it is. */
+  private @Nullable AlmadiaException awaitOutput(List<Settlement> settlements) {
+    long from =
+        settlements.stream()
+            .filter(Settlements::isAccept)
+            .mapToLong(accept -> marks.markOf(accept.getLease()))
+            .min()
+            .orElse(Long.MAX_VALUE);
+    CompletableFuture<Void> stored = marks.output().stored(from, marks.output().mark());
+    try {
+      stored.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return null;
+    } catch (ExecutionException e) {
+      return ((AlmadiaException) Objects.requireNonNull(e.getCause()))
+          .withOutcome(Outcome.NOT_APPLIED);
+    } catch (TimeoutException e) {
+      return notAccepted(
+          Status.Code.DEADLINE_EXCEEDED,
+          "the records that were sent for the job are not stored yet; accept it again");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return notAccepted(Status.Code.CANCELLED, "interrupted");
+    }
+  }
+
+  private static AlmadiaException notAccepted(Status.Code code, String message) {
+    return AlmadiaException.local(code, message, Outcome.NOT_APPLIED, "Settle", "");
   }
 
   private List<SettleResult> settle(List<Settlement> settlements, ByteString transaction) {

@@ -43,7 +43,7 @@ public final class Reasons {
   }
 
   /** The retry class of a reason; unspecified if this client does not know it. */
-  public static RetryClass retryClass(String name) {
+  private static RetryClass retryClass(String name) {
     return find(name).map(r -> info(r).getRetry()).orElse(RetryClass.RETRY_CLASS_UNSPECIFIED);
   }
 
@@ -77,7 +77,7 @@ public final class Reasons {
   }
 
   /** The outcome of a write that failed with this reason; UNKNOWN for unknown reasons. */
-  public static Outcome outcome(String name) {
+  private static Outcome outcome(String name) {
     return find(name)
         .filter(r -> info(r).getOutcome().equals("NOT_APPLIED"))
         .map(r -> Outcome.NOT_APPLIED)

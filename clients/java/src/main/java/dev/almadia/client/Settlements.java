@@ -23,6 +23,10 @@ final class Settlements {
     return of(lease, SettleAction.SETTLE_ACTION_ACCEPT, "");
   }
 
+  static boolean isAccept(Settlement settlement) {
+    return settlement.getAction() == SettleAction.SETTLE_ACTION_ACCEPT;
+  }
+
   static Settlement release(String lease, String reason) {
     return of(lease, SettleAction.SETTLE_ACTION_RELEASE, reason);
   }

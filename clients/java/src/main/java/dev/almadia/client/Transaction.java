@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
+ * <p>A commit with accepts or offsets first waits for the records that the client's plain producers
+ * have queued for that work, and fails if one has failed.
+ *
  * <p>Transactions from {@link AlmadiaClient#transaction} are independent of each other. {@link
  * #next} forms a chain instead: its transactions commit in order, and none commits after one has
  * failed. With {@link #commitAsync}, the next one stages its records while the last one commits.
@@ -59,6 +62,12 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
   /** The chain's commits that are not yet seen to have succeeded, in order. The chain shares it. */
   private final Deque<Commit> unconfirmed;
 
+  /** The {@link OutputLedger}'s mark when the transaction began. */
+  private final long beginMark;
+
+  /** Where the work on its offsets and plain leases began; Long.MAX_VALUE if it has none. */
+  private long workMark = Long.MAX_VALUE;
+
   private String id;
   private String note;
   private @Nullable Commit commit;
@@ -71,6 +80,7 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
     this.writer = calls.writer(handle);
     this.previous = unconfirmed.peekLast();
     this.unconfirmed = unconfirmed;
+    this.beginMark = calls.output().markBeforeUnsettled();
     this.id = handle.begun().getTransactionId();
     this.note = handle.begun().getNote();
   }
@@ -122,6 +132,7 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
     checkOption(!handle.options().begin().getGroup().isEmpty(), "withGroup");
     TopicPartition source =
         TopicPartition.newBuilder().setTopic(topic).setPartition(partition).build();
+    workMark = Math.min(workMark, beginMark);
     offsets.put(
         source,
         ComparedOffset.newBuilder()
@@ -146,18 +157,23 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
    */
   public void accept(QueueClient queue, String lease) {
     writer.checkOpen();
+    workMark = Math.min(workMark, calls.markOf(lease));
+    addAccept(queue, lease);
+  }
+
+  private void addAccept(QueueClient queue, String lease) {
     accepts.computeIfAbsent(queue, key -> new LinkedHashSet<>()).add(lease);
   }
 
   /**
    * Accepts a worker's job with the commit, which must start before the handler returns. Without a
-   * successful commit the worker releases the job.
+   * successful commit the worker releases the job. The commit fails if the job is cancelled.
    */
   public void accept(Job job) {
     writer.checkOpen();
     job.joinTransaction();
     jobs.add(job);
-    accept(job.queue(), job.lease());
+    addAccept(job.queue(), job.lease());
   }
 
   private void checkOption(boolean isSet, String option) {
@@ -201,9 +217,11 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
       writer.checkOpen();
       writer.seal();
       CompletableFuture<Void> sent = new CompletableFuture<>();
+      List<CompletableFuture<Void>> work = new ArrayList<>();
+      work.add(calls.output().stored(workMark, calls.output().mark()));
       // The jobs learn of the commit before it holds their records, which ends their renewals.
-      jobs.forEach(Job::commitStarts);
-      commit = new Commit(handle.bytes(), sent, calls.inBackground(() -> commitInTurn(sent)));
+      jobs.forEach(job -> work.add(job.commitStarts()));
+      commit = new Commit(handle.bytes(), sent, calls.inBackground(() -> commitInTurn(work, sent)));
       var unused =
           commit
               .answer()
@@ -221,8 +239,12 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
     return commit.answer().thenApply(answer -> answer.toBuilder().clearNextTransaction().build());
   }
 
-  private CommitTransactionResponse commitInTurn(CompletableFuture<Void> sent) {
+  private CommitTransactionResponse commitInTurn(
+      List<CompletableFuture<Void>> work, CompletableFuture<Void> sent) {
     try {
+      for (CompletableFuture<Void> stored : work) {
+        TransactionErrors.await(stored);
+      }
       accepts.forEach(
           (queue, leases) -> request.addAllQueueReceipts(queue.hold(leases, handle.bytes())));
       request.addAllReceipts(writer.awaitReceipts());

@@ -67,6 +67,7 @@ final class TransactionCalls {
   private final Duration timeout;
   private final ProducerPool producers;
   private final SafeTracer tracer;
+  private final LeaseMarks leaseMarks;
   private final Semaphore commitSlots = new Semaphore(COMMITS_MAX);
   private final ExecutorService threads =
       Executors.newCachedThreadPool(new DefaultThreadFactory("almadia-commit", true));
@@ -74,11 +75,25 @@ final class TransactionCalls {
   /** Handles that commits returned, the oldest first. Under this object's lock. */
   private final Deque<Spare> spares = new ArrayDeque<>();
 
-  TransactionCalls(UnaryCalls calls, Duration timeout, ProducerPool producers, SafeTracer tracer) {
+  TransactionCalls(
+      UnaryCalls calls,
+      Duration timeout,
+      ProducerPool producers,
+      SafeTracer tracer,
+      LeaseMarks leaseMarks) {
     this.calls = calls;
     this.timeout = timeout;
     this.producers = producers;
     this.tracer = tracer;
+    this.leaseMarks = leaseMarks;
+  }
+
+  OutputLedger output() {
+    return leaseMarks.output();
+  }
+
+  long markOf(String lease) {
+    return leaseMarks.markOf(lease);
   }
 
   /** Returns a fresh spare, or asks a broker. A takeover has epoch 0, so it matches no spare. */

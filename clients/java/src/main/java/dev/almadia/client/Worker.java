@@ -4,9 +4,11 @@ package dev.almadia.client;
 import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.QueueEmptyReason;
 import dev.almadia.v1.ReceiveResponse;
+import dev.almadia.v1.Settlement;
 import io.grpc.Status;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -18,15 +20,16 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a handler on the records of a queue; see {@link AlmadiaClient#worker}. Thread-safe. Its
- * threads are daemons, so a program waits for {@link #ended}. Close it before its client.
+ * Runs a handler on the records of a queue; see {@link AlmadiaClient#worker}. Thread-safe. It keeps
+ * the JVM alive until it ends, and is closed when its client closes or the JVM exits.
  *
  * <p>The worker leases records only for idle threads, and renews each lease while its handler runs.
  * It tries again indefinitely while no broker answers. A job runs at least once: it runs again if
  * the worker dies before the accept.
  *
- * <p>A job's last delivery runs alone, so that a crash makes no other job dead. The broker gives it
- * only to a worker that holds nothing, and the worker leases nothing more until it is settled.
+ * <p>A job whose lease has expired may crash workers, so its last delivery is <i>isolated</i>. The
+ * broker gives it only to a worker that holds nothing, and the worker leases nothing more until it
+ * is settled.
  */
 public final class Worker implements AutoCloseable {
   /**
@@ -42,9 +45,22 @@ public final class Worker implements AutoCloseable {
   /** Bounds the work that is done but not settled, and that a crash would repeat. */
   private static final int LEASES_PER_THREAD = 4;
 
+  static final Duration CLOSE_DEFAULT = Duration.ofSeconds(20);
+
+  /**
+   * The time for settlements after the close timeout. With the default, and 5 s for the producers,
+   * a stop ends within the 30 s that Kubernetes allows.
+   */
+  static final Duration SETTLE_MAX = Duration.ofSeconds(4);
+
   /** What a worker uses of its client. */
   record Context(
-      QueueClient queue, ScheduledExecutorService timer, TimeoutClock clock, SafeTracer tracer) {}
+      QueueClient queue,
+      ScheduledExecutorService timer,
+      TimeoutClock clock,
+      SafeTracer tracer,
+      OutputLedger output,
+      OpenMembers members) {}
 
   private final Context context;
   private final WorkerOptions options;
@@ -53,6 +69,24 @@ public final class Worker implements AutoCloseable {
   private final HeldLeases leases;
   private final ExecutorService threads;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  private final OpenMembers.Member member =
+      new OpenMembers.Member() {
+        @Override
+        public void beginClose() {
+          stop();
+        }
+
+        @Override
+        public void close() {
+          Worker.this.close();
+        }
+
+        @Override
+        public boolean closesAtExit() {
+          return true;
+        }
+      };
 
   /** Guards the fields below. Only the receiving thread waits on it. */
   private final Object lock = new Object();
@@ -87,6 +121,7 @@ public final class Worker implements AutoCloseable {
     Future<?> ticks = Timers.repeat(context.timer(), worker::tick, TICK_MS);
     Thread receiver = new Thread(() -> worker.run(ticks), "almadia-worker-" + options.group());
     receiver.setDaemon(true);
+    context.members().add(worker.member);
     receiver.start();
     return worker;
   }
@@ -111,9 +146,9 @@ public final class Worker implements AutoCloseable {
 
   /**
    * Stops leasing, and waits for the running jobs. After the close timeout it interrupts them, and
-   * gives back those whose handlers then throw. It waits up to the client's timeout for the
-   * settlements; the lease of a job that still runs is left to expire. In a handler it does not
-   * wait.
+   * gives them back when their handlers end. It waits up to the client's timeout for the
+   * settlements, but with the default close timeout the whole stop takes at most 24 s. The lease of
+   * a job that still runs is left to expire. In a handler it does not wait.
    */
   @Override
   public void close() {
@@ -138,7 +173,13 @@ public final class Worker implements AutoCloseable {
     await(() -> runningJobs == 0 || hasPassed(options.closeTimeout(), stopNanos));
     long cancelNanos = System.nanoTime();
     change(handling::cancelAll);
-    await(() -> heldJobs == 0 || hasPassed(context.queue().timeout(), cancelNanos));
+    Duration stopMax =
+        Collections.max(List.of(options.closeTimeout(), CLOSE_DEFAULT)).plus(SETTLE_MAX);
+    await(
+        () ->
+            heldJobs == 0
+                || hasPassed(context.queue().timeout(), cancelNanos)
+                || hasPassed(stopMax, stopNanos));
     ticks.cancel(false);
     AlmadiaException unsettled =
         AlmadiaException.local(
@@ -156,12 +197,15 @@ public final class Worker implements AutoCloseable {
       log.ended(failure);
       ended.completeExceptionally(failure);
     }
+    // The JVM may exit from now on, so the callbacks of ended have run first.
+    context.members().remove(member);
   }
 
   private void receive() {
     WorkerRetries retries = new WorkerRetries(context.clock());
     String name = options.name().isEmpty() ? WorkerNames.next() : options.name();
     Duration poll = options.untilEmpty() ? POLL_UNTIL_EMPTY : POLL;
+    long beganNanos = System.nanoTime();
     boolean wasFound = false;
     QueueEmptyReason told = QueueEmptyReason.QUEUE_EMPTY_REASON_UNSPECIFIED;
     for (int wanted = awaitIdleThreads(); wanted > 0; wanted = awaitIdleThreads()) {
@@ -170,7 +214,7 @@ public final class Worker implements AutoCloseable {
       try {
         answer = context.queue().receiveOnce(wanted, poll, name, isBusy);
       } catch (AlmadiaException e) {
-        if ((!wasFound && e.code() == Status.Code.NOT_FOUND) || !retries.mayRepeat(e)) {
+        if ((!wasFound && endsAtStart(e, beganNanos)) || !retries.mayRepeat(e)) {
           throw e;
         }
         backOff(retries, e);
@@ -182,7 +226,7 @@ public final class Worker implements AutoCloseable {
       }
       answer.getRecordsList().forEach(record -> begin(record, answer));
       answer.getLossesList().forEach(log::dataLost);
-      if (answer.getRecordsCount() > 0 && answer.getRecords(0).getLastDelivery()) {
+      if (answer.getRecordsCount() > 0 && answer.getRecords(0).getIsolated()) {
         await(() -> isStopping || isIdle());
       }
       if (answer.getEmptyReason() == QueueEmptyReason.QUEUE_EMPTY_REASON_LAST_DELIVERY) {
@@ -204,6 +248,12 @@ public final class Worker implements AutoCloseable {
         awaitIdleBriefly();
       }
     }
+  }
+
+  /** A service waits for its brokers, but a program that empties a queue must not hang. */
+  private boolean endsAtStart(AlmadiaException failure, long beganNanos) {
+    return failure.code() == Status.Code.NOT_FOUND
+        || (options.untilEmpty() && hasPassed(context.queue().timeout(), beganNanos));
   }
 
   private boolean isIdle() {
@@ -266,7 +316,7 @@ public final class Worker implements AutoCloseable {
   }
 
   private void begin(LeasedRecord record, ReceiveResponse answer) {
-    Job job = new Job(context.queue(), record, Removals.timeMsOf(answer, record));
+    Job job = new Job(context.queue(), record, Removals.timeMsOf(answer, record), context.output());
     if (job.deliveryCount() == 1 && RecordRules.isEarly(job.record())) {
       log.early(job);
     }
@@ -282,7 +332,7 @@ public final class Worker implements AutoCloseable {
     Throwable failure = null;
     try {
       if (maybeEnter(job)) {
-        context.tracer().process(options.group(), job.consumed(), () -> handler.handle(job));
+        context.tracer().process(options.group(), job.consumed(), () -> job.run(handler));
         job.awaitCommit();
       } else {
         job.giveBack();
@@ -306,8 +356,28 @@ public final class Worker implements AutoCloseable {
     if (failure != null) {
       log.failed(job, failure);
     }
-    leases.settle(job, job.end(thrown));
+    Settlement settlement = job.end(thrown);
+    if (settlement != null && Settlements.isAccept(settlement)) {
+      acceptWhenStored(job, settlement);
+    } else {
+      leases.settle(job, settlement);
+    }
     change(() -> runningJobs--);
+  }
+
+  /** The job's thread goes on meanwhile, and its lease is renewed. */
+  private void acceptWhenStored(Job job, Settlement accept) {
+    var unused =
+        job.outputStored()
+            .whenComplete(
+                (stored, failure) -> {
+                  if (failure == null) {
+                    leases.settle(job, accept);
+                  } else {
+                    log.failed(job, failure);
+                    leases.settle(job, Settlements.release(job.lease(), FailureText.of(failure)));
+                  }
+                });
   }
 
   private boolean maybeEnter(Job job) {
@@ -345,10 +415,6 @@ public final class Worker implements AutoCloseable {
 
   private static AlmadiaException clientClosed() {
     return AlmadiaException.local(
-        Status.Code.CANCELLED,
-        "the client is closed; close its workers first",
-        Outcome.NOT_APPLIED,
-        "Receive",
-        "");
+        Status.Code.CANCELLED, "the client is closed", Outcome.NOT_APPLIED, "Receive", "");
   }
 }

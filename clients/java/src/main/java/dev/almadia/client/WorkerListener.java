@@ -18,8 +18,8 @@ public interface WorkerListener {
   default void settled(Job job, SettleAction action) {}
 
   /**
-   * The handler threw, or the job's transaction did not commit. If the job exceeded its time limit,
-   * the failure is a {@link java.util.concurrent.TimeoutException}.
+   * The handler threw, a record that it sent has failed, or its transaction did not commit. If the
+   * job exceeded its time limit, the failure is a {@link java.util.concurrent.TimeoutException}.
    */
   default void failed(Job job, Throwable failure) {}
 

@@ -12,7 +12,8 @@ import java.time.Duration;
  * @param closeTimeout how long jobs may go on once the worker stops, before they are interrupted; 0
  *     to 24 h
  * @param untilEmpty whether the worker ends when all records of the queue are finished. It waits
- *     for delayed records, and for those of other workers
+ *     for delayed records, and for those of other workers. It fails if no broker answers its first
+ *     call within the client's timeout
  * @param listener hears of settlements and failures
  * @param jobTimeout how long a handler may run before it is interrupted and its job released; 1 ms
  *     to 7 days, or zero for no limit
@@ -46,20 +47,10 @@ public record WorkerOptions(
     }
   }
 
-  /** As released with 0.3.0. */
-  public WorkerOptions(
-      String group,
-      String topic,
-      int threads,
-      Duration closeTimeout,
-      boolean untilEmpty,
-      WorkerListener listener) {
-    this(group, topic, threads, closeTimeout, untilEmpty, listener, Duration.ZERO, "");
-  }
-
-  /** Returns the defaults: one thread, which works until it is closed and then has 30 s. */
+  /** Returns the defaults: one thread, which works until it is closed and then has 20 s. */
   public static WorkerOptions of(String group, String topic) {
-    return new WorkerOptions(group, topic, 1, Duration.ofSeconds(30), false, WorkerListener.NONE);
+    return new WorkerOptions(
+        group, topic, 1, Worker.CLOSE_DEFAULT, false, WorkerListener.NONE, Duration.ZERO, "");
   }
 
   /** Sets how many jobs run at once. */

@@ -115,7 +115,9 @@ class BatchLimitsTest {
       assertThat(failure).hasMessageContaining("606 bytes");
       assertThat(producer.flush(HANG)).isTrue();
       // By now the limit is known.
-      assertThat(producer.send(record("x".repeat(600)), 1)).isCompletedExceptionally();
+      var refused = producer.send(record("x".repeat(600)), 1);
+      assertThat(refused).isCompletedExceptionally();
+      assertThat(failureOf(refused).reason()).isEqualTo("RECORD_TOO_LARGE");
     }
     assertThat(cluster.log(1)).isEqualTo(sent);
   }

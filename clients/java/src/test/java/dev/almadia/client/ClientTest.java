@@ -97,7 +97,11 @@ class ClientTest {
           }
         };
     try (var server = new ScriptedServer(service);
-        var client = AlmadiaClient.connect(List.of(server.address()), Duration.ofMillis(300))) {
+        var client =
+            AlmadiaClient.connect(
+                ClientOptions.to(List.of(server.address()))
+                    .timeout(Duration.ofMillis(300))
+                    .build())) {
       assertThatThrownBy(() -> client.admin().getTopic("x"))
           .isInstanceOfSatisfying(
               AlmadiaException.class,

@@ -184,7 +184,7 @@ class ClusterCallsTest {
     try (var one = new ScriptedServer(first);
         var two = new ScriptedServer(second);
         var client = clock.client(one, two);
-        var watch = client.admin().watchCluster(true)) {
+        var watch = client.admin().watchCluster(true, 0)) {
       assertThat(next(watch).getText()).isEqualTo("one");
       ClusterEvent gap = next(watch);
       assertThat(gap.getType()).isEqualTo(ClusterWatch.RESUMED);
@@ -202,7 +202,7 @@ class ClusterCallsTest {
   void aWatchThatNoBrokerServesEndsWithTheReason() throws Exception {
     try (var server = new ScriptedServer(new ClusterServiceImplBase() {});
         var client = clock.client(server);
-        var watch = client.admin().watchCluster(false)) {
+        var watch = client.admin().watchCluster(false, 0)) {
       assertThatThrownBy(() -> watch.poll(HANG))
           .isInstanceOfSatisfying(
               AlmadiaException.class,

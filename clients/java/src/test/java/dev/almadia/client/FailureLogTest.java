@@ -3,6 +3,7 @@ package dev.almadia.client;
 
 import static dev.almadia.client.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.GetRecordRulesResponse;
@@ -129,6 +130,7 @@ class FailureLogTest {
       for (int i = 0; i < 5; i++) {
         var unused = producer.send(KeyValues.record("key", "value"), 7);
       }
+      assertThatThrownBy(producer::close).hasMessageStartingWith("5 records have failed");
     }
 
     assertThat(about("'unchecked'"))
@@ -201,6 +203,7 @@ class FailureLogTest {
                 clock.pass(SafeListener.WAIT_LOGGED);
                 return !about("'unreachable' waits for a broker").isEmpty();
               });
+      assertThatThrownBy(client::close).hasMessageContaining("the producer was closed");
     }
 
     assertThat(about("records for topic 'unreachable' failed"))

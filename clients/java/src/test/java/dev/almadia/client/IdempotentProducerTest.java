@@ -350,7 +350,8 @@ class IdempotentProducerTest {
       for (int i = 0; i < 40; i++) {
         futures.add(producer.send(record(i % 10 == 5 ? "much too long" : "v" + i), i % 2));
       }
-      assertThat(producer.flush(HANG)).isTrue();
+      assertThatThrownBy(() -> producer.flush(HANG))
+          .hasMessageStartingWith("4 records have failed");
       for (int i = 0; i < 40; i++) {
         if (i % 10 == 5) {
           assertThat(failureOf(futures.get(i)).reason()).isEqualTo("RECORD_TOO_LARGE");
@@ -385,7 +386,7 @@ class IdempotentProducerTest {
       assertThat(producer.flush(HANG)).isTrue();
       var bad = producer.send(record("much too long"), 0);
       var elsewhere = producer.send(record("b"), 1);
-      assertThat(producer.flush(HANG)).isTrue();
+      assertThatThrownBy(() -> producer.flush(HANG)).hasMessageEndingWith("too large");
 
       assertThat(good).isCompleted();
       assertThat(failureOf(bad).reason()).isEqualTo("RECORD_TOO_LARGE");

@@ -7,6 +7,7 @@ import static dev.almadia.client.Hang.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.Failure;
 import dev.almadia.v1.QueueEmptyReason;
@@ -14,6 +15,7 @@ import dev.almadia.v1.QueueServiceGrpc;
 import dev.almadia.v1.ReasonInfo;
 import dev.almadia.v1.ReceiveRequest;
 import dev.almadia.v1.ReceiveResponse;
+import dev.almadia.v1.Record;
 import dev.almadia.v1.SettleRequest;
 import dev.almadia.v1.SettleResponse;
 import dev.almadia.v1.SettleResult;
@@ -32,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -43,6 +46,9 @@ class QueueTest {
   private static final Duration LEASE = Duration.ofSeconds(3);
   private static final SettleResult APPLIED =
       SettleResult.newBuilder().setOutcome(WriteOutcome.WRITE_OUTCOME_APPLIED).build();
+
+  private static final Record BAD =
+      Record.newBuilder().setRecordId(ByteString.copyFromUtf8("x".repeat(129))).build();
 
   private record Call<Q, R>(Q request, StreamObserver<R> out) {
     void answer(R response) {
@@ -64,6 +70,8 @@ class QueueTest {
   private final Semaphore finish = new Semaphore(0);
   private final ManualClock clock = new ManualClock();
   private final WorkerOptions options = WorkerOptions.of("mail", "jobs").withListener(new Events());
+  private final ScriptedProducerService outputs =
+      new ScriptedProducerService(20, 1 << 20, (stream, batch) -> null);
   private ScriptedServer first;
   private ScriptedServer second;
   private AlmadiaClient client;
@@ -105,16 +113,27 @@ class QueueTest {
 
   @BeforeEach
   void start() throws IOException {
-    first = new ScriptedServer(new Service());
-    second = new ScriptedServer(new Service());
+    first = new ScriptedServer(new Service(), outputs);
+    second = new ScriptedServer(new Service(), outputs);
     client = clock.client(first, second);
   }
 
   @AfterEach
   void stop() {
-    client.close();
     first.close();
     second.close();
+    var closed =
+        inBackground(
+            () -> {
+              client.close();
+              return true;
+            });
+    await()
+        .until(
+            () -> {
+              clock.pass(HANG);
+              return closed.isDone();
+            });
   }
 
   private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
@@ -371,6 +390,101 @@ class QueueTest {
   }
 
   @Test
+  void aCancelledHandlerThatReturnsAcceptsNothing() throws Exception {
+    Worker worker =
+        client.worker(
+            options.withCloseTimeout(Duration.ZERO),
+            job -> {
+              started.add(job);
+              while (!job.isCancelled()) {
+                LockSupport.park();
+              }
+            });
+    deliver(0);
+    next(started);
+    worker.stop();
+    expect("RETURN l0");
+  }
+
+  /** Only the worker can end its linger. It refuses {@link #BAD} at once. */
+  private Producer output() {
+    return client.producer(
+        "results",
+        ProducerOptions.defaults().withoutIdempotence().withLinger(Duration.ofMinutes(1)));
+  }
+
+  @Test
+  void anAcceptWaitsForItsJobsOutputWhileOtherJobsGoOn() throws Exception {
+    outputs.holdAcks = true;
+    Producer output = output();
+    client.worker(
+        options,
+        job -> {
+          if (job.offset() == 0) {
+            var unused = output.send("key", "result");
+          }
+        });
+    deliver(0);
+    await().until(() -> outputs.heldCount() == 1);
+    deliver(1);
+    expect("ACCEPT l1").answer(results(APPLIED));
+    outputs.release();
+    expect("ACCEPT l0");
+  }
+
+  @Test
+  void failedOutputReleasesOnlyItsOwnJob() throws Exception {
+    Producer output = output();
+    client.worker(
+        options.withThreads(2),
+        job -> {
+          if (job.offset() == 0) {
+            block(job);
+          } else {
+            var unused = output.send(BAD).exceptionally(logged -> null);
+          }
+        });
+    deliver(0);
+    next(started);
+    deliver(1);
+    var release = expect("RELEASE l1");
+    assertThat(release.request().getSettlements(0).getReason()).contains("topic 'results'");
+    release.answer(results(APPLIED));
+    finish.release();
+    expect("ACCEPT l0");
+  }
+
+  @Test
+  void aHandlerThatHasWaitedForItsFailedRecordAcceptsItsJob() throws Exception {
+    Producer output = output();
+    client.worker(options, job -> assertThatThrownBy(output.send(BAD)::join).isNotNull());
+    deliver(0);
+    expect("ACCEPT l0");
+  }
+
+  @Test
+  void aFailedRecordOfNoKnownJobReleasesTheJobsThatRun() throws Exception {
+    busyWorker(options);
+    var unused = output().send(BAD);
+    finish.release(2);
+    expect("RELEASE l0").answer(results(APPLIED));
+    deliver(1);
+    expect("ACCEPT l1");
+  }
+
+  @Test
+  void aPlainAcceptFailsWithTheOutputSinceItsLease() throws Exception {
+    QueueClient queue = client.queue("mail", "jobs");
+    var received = inBackground(() -> queue.receive(1, Duration.ZERO));
+    deliver(0);
+    assertThat(received).succeedsWithin(HANG);
+    var unused = output().send(BAD);
+
+    assertThatThrownBy(() -> queue.accept("l0")).hasMessageContaining("topic 'results'");
+    assertThat(settles).isEmpty();
+  }
+
+  @Test
   void aWorkerSaysWhoItIsAndWhetherItIsBusy() throws Exception {
     client.worker(options.withThreads(2), this::block);
     var idle = next(receives);
@@ -382,10 +496,10 @@ class QueueTest {
   }
 
   @Test
-  void aLastDeliveryRunsAloneUntilItIsSettled() throws Exception {
+  void anIsolatedJobRunsAloneUntilItIsSettled() throws Exception {
     client.worker(options.withThreads(8).withName("mailer"), this::block);
     ReceiveResponse.Builder answer = records(0, 0);
-    answer.getRecordsBuilder(0).setLastDelivery(true);
+    answer.getRecordsBuilder(0).setLastDelivery(true).setIsolated(true);
     next(receives).answer(answer.build());
     assertThat(next(started).isLastDelivery()).isTrue();
     finish.release();
@@ -398,7 +512,16 @@ class QueueTest {
   }
 
   @Test
-  void aWorkerThatALastDeliveryWaitsForAsksAgainWhenItIsIdle() throws Exception {
+  void aLastDeliveryThatIsNotIsolatedHoldsUpNoOtherJob() throws Exception {
+    client.worker(options.withThreads(8), this::block);
+    ReceiveResponse.Builder answer = records(0, 0);
+    answer.getRecordsBuilder(0).setLastDelivery(true);
+    next(receives).answer(answer.build());
+    assertThat(next(receives).request().getMaxRecords()).isEqualTo(7);
+  }
+
+  @Test
+  void aWorkerThatAnIsolatedJobWaitsForAsksAgainWhenItIsIdle() throws Exception {
     busyWorker(options.withThreads(2));
     answerEmpty(QueueEmptyReason.QUEUE_EMPTY_REASON_LAST_DELIVERY, "");
     finish.release();
@@ -554,10 +677,52 @@ class QueueTest {
   }
 
   @Test
-  void closingTheClientEndsItsWorkers() throws Exception {
+  void closingTheClientLetsItsWorkersFinishAndSend() throws Exception {
+    Producer output = output();
+    Worker worker =
+        client.worker(
+            options,
+            job -> {
+              block(job);
+              var unused = output.send("key", "late");
+            });
+    deliver(0);
+    next(started);
+    Thread closer = new Thread(client::close);
+    closer.start();
+    await().until(() -> closer.getState() == Thread.State.WAITING);
+    finish.release();
+
+    expect("ACCEPT l0").answer(results(APPLIED));
+    assertThat(worker.ended()).succeedsWithin(HANG);
+    assertThat(outputs.logCopy()).containsExactly("late");
+  }
+
+  @Test
+  void theDefaultStopEndsAfter24SecondsWhateverTheClientsTimeout() throws Exception {
     Worker worker = busyWorker(options);
-    client.close();
-    assertEndsInTime(worker, () -> {}, "close its workers first");
+    worker.stop();
+    clock.pass(Duration.ofSeconds(24));
+    assertThat(worker.ended())
+        .failsWithin(HANG)
+        .withThrowableThat()
+        .withMessageContaining("unsettled");
+  }
+
+  @Test
+  void onlyAWorkerThatEmptiesAQueueGivesUpOnBrokersThatAreNotUp() throws Exception {
+    Worker once = client.worker(options.withUntilEmpty(true), job -> {});
+    var call = next(receives);
+    clock.pass(HANG);
+    call.fail("NO_LEADER");
+    assertEndsInTime(once, () -> {}, "NO_LEADER");
+
+    client.worker(options, job -> {});
+    call = next(receives);
+    clock.pass(HANG);
+    call.fail("NO_LEADER");
+    deliver(0);
+    expect("ACCEPT l0");
   }
 
   @Test

@@ -76,7 +76,9 @@ class SchemaClientTest {
   @BeforeEach
   void start() throws IOException {
     server = new ScriptedServer(new Registry());
-    client = AlmadiaClient.connect(List.of(server.address()), Hang.HANG);
+    client =
+        AlmadiaClient.connect(
+            ClientOptions.to(List.of(server.address())).timeout(Hang.HANG).build());
   }
 
   @AfterEach

@@ -193,6 +193,36 @@ class SendTest {
   }
 
   @Test
+  void anImportWhoseRecordsAreRefusedFailsAtItsFlushOnce() {
+    Producer producer = client.producer("t", ProducerOptions.defaults());
+    for (int i = 0; i < 100; i++) {
+      var unused = producer.send(JOB, 7);
+    }
+
+    assertThatThrownBy(() -> producer.flush(HANG))
+        .isInstanceOfSatisfying(
+            AlmadiaException.class, e -> assertThat(e.reason()).isEqualTo("PARTITION_NOT_FOUND"))
+        .hasMessageStartingWith("100 records have failed, such as one for topic 't'");
+    producer.close();
+    assertThat(client.flush(HANG)).isTrue();
+  }
+
+  @Test
+  void theClientFlushesAllProducersAndRaisesTheirUnseenFailures() {
+    var lingers =
+        client
+            .producer("t", ProducerOptions.defaults().withLinger(Duration.ofMinutes(1)))
+            .send(JOB);
+    var unused = client.send("t", withId("x".repeat(129)));
+    assertThatThrownBy(() -> client.flush(HANG)).hasMessageContaining("record_id");
+    assertThat(lingers).isCompleted();
+
+    unused = client.send("t", withId("x".repeat(129)));
+    assertThatThrownBy(client::close).hasMessageContaining("record_id");
+    assertThatThrownBy(() -> client.send("t", JOB)).hasMessage("the client is closed");
+  }
+
+  @Test
   void aDroppedProducerDeliversItsRecordsAndIsThenFreed() {
     ProducerOptions options =
         ProducerOptions.defaults().withListener(new ProducerMetrics(new SimpleMeterRegistry()));

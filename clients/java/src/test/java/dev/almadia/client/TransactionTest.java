@@ -14,6 +14,8 @@ import dev.almadia.v1.CommitTransactionResponse;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.GetTopicResponse;
+import dev.almadia.v1.LeasedRecord;
+import dev.almadia.v1.Record;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
 import dev.almadia.v1.TransactionServiceGrpc;
@@ -281,5 +283,53 @@ class TransactionTest {
     assertThatThrownBy(() -> idle.send("k", "v").join()).hasMessage("the producer is closed");
     assertThat(borrowed.send("k", "v").join().offset()).isZero();
     assertThat(pool.borrow(key)).isNotSameAs(idle);
+  }
+
+  private void failPlainRecord() {
+    Record tooLong =
+        Record.newBuilder().setRecordId(ByteString.copyFromUtf8("x".repeat(129))).build();
+    var unused = client.send("results", tooLong).exceptionally(logged -> null);
+  }
+
+  private Job job() {
+    return new Job(
+        client.queue("mail", "jobs"),
+        LeasedRecord.getDefaultInstance(),
+        Long.MAX_VALUE,
+        new OutputLedger());
+  }
+
+  @Test
+  void aFailedPlainRecordFailsACommitOfOffsetsOrAccepts() {
+    Transaction offsets = client.transaction(TransactionOptions.defaults().withGroup("billing"));
+    offsets.setOffset("orders", 0, 0, 1);
+    Transaction accepts = client.transaction();
+    accepts.accept(client.queue("mail", "jobs"), "lease");
+    failPlainRecord();
+
+    assertThatThrownBy(offsets::commit).hasMessageContaining("topic 'results'");
+    assertThatThrownBy(accepts::commit).hasMessageContaining("topic 'results'");
+    assertThat(commits).isEmpty();
+  }
+
+  @Test
+  void aFailedPlainRecordDoesNotConcernACommitOfRecordsAlone() throws Exception {
+    Transaction transaction = client.transaction();
+    failPlainRecord();
+    var committed = transaction.commitAsync();
+
+    commits.take().succeed();
+    assertThat(committed).succeedsWithin(Hang.HANG);
+  }
+
+  @Test
+  void noTransactionAcceptsACancelledJob() {
+    Job job = job();
+    Transaction transaction = client.transaction();
+    transaction.accept(job);
+    job.cancel();
+
+    assertThatThrownBy(transaction::commit).hasMessageContaining("is cancelled");
+    assertThat(commits).isEmpty();
   }
 }
