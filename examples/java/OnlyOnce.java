@@ -52,11 +52,8 @@ public final class OnlyOnce {
         // What fails, fails all behind it: the next producer goes on in the right place.
         var unused = producer.send(Record.newBuilder().setValue(events.get(i)).build(), 0);
       }
-      if (!producer.flush(Duration.ofSeconds(60))) {
-        throw new IllegalStateException("not acknowledged within a minute");
-      }
       return done;
-    }
+    } // The close waits for the records, and throws if one has failed.
   }
 
   private static List<ByteString> read(AlmadiaClient client, String topic, long count) {

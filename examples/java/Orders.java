@@ -63,17 +63,10 @@ public final class Orders {
         // No partition: each record goes where its key belongs.
         producer
             .send(record)
-            .whenComplete(
-                (place, failure) -> {
-                  if (failure != null) {
-                    System.err.println(failure);
-                  } else {
-                    ends.accumulateAndGet(place.partition(), place.offset() + 1, Math::max);
-                  }
-                });
+            .thenAccept(
+                place -> ends.accumulateAndGet(place.partition(), place.offset() + 1, Math::max));
       }
-      producer.flush(Duration.ofSeconds(30));
-    }
+    } // The close waits for the records, and throws if one has failed.
     double applied =
         meters.get("almadia.producer.records").tag("outcome", "applied").counter().count();
     if (applied != records.size()) {
