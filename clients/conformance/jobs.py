@@ -63,7 +63,7 @@ from typing import Any, Callable, Iterable
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "testing/acceptance"))
-from cluster import ALMADIA, QUICK_COMPILER, Cluster, Failed, demand, use_quick_compiler  # noqa: E402
+from cluster import ALMADIA, QUICK_COMPILER, TOP, Cluster, Failed, demand, use_quick_compiler  # noqa: E402
 from json_api import JsonApi  # noqa: E402
 from kafka_cluster import Program, wait_for  # noqa: E402
 from languages import class_path, node_environment, package_environment, run  # noqa: E402
@@ -76,17 +76,20 @@ HOUR_MS = 3_600_000
 TIMEOUT_SECONDS = 2
 
 
-def driver_of(client: str, work: pathlib.Path, java_class: str, stem: str) -> tuple[list[object], dict[str, str]]:
+def driver_of(client: str, work: pathlib.Path, java_class: str, stem: str,
+              checkout: pathlib.Path = TOP) -> tuple[list[object], dict[str, str]]:
+    """The command and the environment of a driver that uses the client of this checkout."""
     if client == "java":
-        run("javac", f"-J{QUICK_COMPILER}", "-encoding", "UTF-8", "-proc:none", "-cp", class_path(), "-d", work,
-            HERE / f"{java_class}.java")
-        options = [QUICK_COMPILER, "-XX:+UseSerialGC", "-Dfile.encoding=UTF-8", "-Dstdout.encoding=UTF-8", "-cp", f"{work}:{class_path()}"]
+        libraries = class_path() if checkout == TOP else (checkout / "testing/lab/target/class-path").read_text().strip()
+        run("javac", f"-J{QUICK_COMPILER}", "-encoding", "UTF-8", "-proc:none", "-cp", libraries, "-d", work, HERE / f"{java_class}.java")
+        options = [QUICK_COMPILER, "-XX:+UseSerialGC", "-Dfile.encoding=UTF-8", "-Dstdout.encoding=UTF-8", "-cp", f"{work}:{libraries}"]
         # The command's class path has a logging setup that shows nothing. Without a provider, warnings go to standard error.
         options += ["-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider", "-Dslf4j.internal.verbosity=ERROR"]
         return ["java", *options, java_class], dict(os.environ)
     if client == "node":
-        return ["node", HERE / f"{stem}.js"], node_environment()
+        return ["node", HERE / f"{stem}.js"], {**node_environment(), "NODE_PATH": str(checkout / "examples/node/node_modules")}
     python, environment = package_environment()
+    environment["PYTHONPATH"] = str(checkout / "clients/python/src")
     return [python, "-uX", "utf8", HERE / (f"{stem}.py" if client == "python" else f"{stem}_aio.py")], environment
 
 
