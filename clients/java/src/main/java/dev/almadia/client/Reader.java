@@ -82,12 +82,16 @@ public final class Reader {
    */
   public Optional<ReadRecord> latest(String topic, String key) {
     return latest(
-        GetLatestRequest.newBuilder().setTopic(topic).setKey(ByteString.copyFromUtf8(key)).build(),
-        lost -> {});
+        GetLatestRequest.newBuilder().setTopic(topic).setKey(ByteString.copyFromUtf8(key)).build());
+  }
+
+  /** As {@link #latest(String, String)}, for a key of any bytes or in a named partition. */
+  public Optional<ReadRecord> latest(GetLatestRequest request) {
+    return latest(request, lost -> {});
   }
 
   /**
-   * As {@link #latest(String, String)}, for a key of any bytes or in a named partition.
+   * As {@link #latest(GetLatestRequest)}.
    *
    * @param onLoss gets the number of newer records that were given up after damage, if there are
    *     any. One of them may have changed the key
