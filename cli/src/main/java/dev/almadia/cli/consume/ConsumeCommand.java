@@ -170,7 +170,7 @@ public final class ConsumeCommand extends ClientCommand {
     ReadOptions options = choices.toOptions();
     try (AlmadiaClient client = global.connect()) {
       Lines lines = linesOf(client);
-      reading.run(client, topics, options, untilEnd, lines);
+      reading.run(client, global.timeoutOrDefault(), topics, options, untilEnd, lines);
       lines.end();
       return ExitCode.OK;
     }

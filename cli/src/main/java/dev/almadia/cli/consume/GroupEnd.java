@@ -61,18 +61,7 @@ final class GroupEnd {
     long end = ends.getOrDefault(source, 0L);
     List<ConsumedRecord> before = polled.stream().filter(one -> one.offset() < end).toList();
     if (before.size() < polled.size()) {
-      // A member hands a partition over only if its position is committed, so it goes back there.
-      long position =
-          before.isEmpty()
-              ? offsets.committed(List.of(source)).getOrDefault(source, end)
-              : before.get(before.size() - 1).offset() + 1;
-      try {
-        consumer.pause(List.of(source));
-        consumer.seek(source, OffsetRange.at(position).position());
-      } catch (IllegalArgumentException lost) {
-        // The partition's next owner reads them.
-        return List.of();
-      }
+      consumer.pause(List.of(source));
     }
     return before;
   }

@@ -117,15 +117,17 @@ final class GroupReader {
   /**
    * Reads until the sink has enough, the end is reached, or the process is told to end.
    *
+   * @param timeout how long the first join may fail
    * @param untilEnd stop when the group has read what is there now
    */
   void run(
       AlmadiaClient client,
+      Duration timeout,
       List<String> topics,
       ReadOptions choices,
       boolean untilEnd,
       RecordSink sink) {
-    NoticePrinter notices = new NoticePrinter(sink);
+    NoticePrinter notices = new NoticePrinter(sink, timeout);
     ConsumerOptions options = options(topics, choices, notices);
     for (String topic : topics) {
       // A group waits for topics that do not exist; here that would be a typing error.
@@ -147,10 +149,15 @@ final class GroupReader {
     if (untilEnd) {
       GroupEnd end = new GroupEnd(offsets, scan, topics, choices, notices);
       // Also for at most once: a broker would commit what it sends beyond the end.
-      join(client, options.withManualCommits().withPollRecords(UNTIL_END_POLL_RECORDS), end, sink);
+      join(
+          client,
+          options.withManualCommits().withPollRecords(UNTIL_END_POLL_RECORDS),
+          notices,
+          end,
+          sink);
       end.commitGaps();
     } else {
-      join(client, atMostOnce ? options.withAtMostOnce() : options, null, sink);
+      join(client, atMostOnce ? options.withAtMostOnce() : options, notices, null, sink);
     }
   }
 
@@ -168,12 +175,16 @@ final class GroupReader {
   }
 
   private void join(
-      AlmadiaClient client, ConsumerOptions options, @Nullable GroupEnd end, RecordSink sink) {
+      AlmadiaClient client,
+      ConsumerOptions options,
+      NoticePrinter notices,
+      @Nullable GroupEnd end,
+      RecordSink sink) {
     CountDownLatch left = new CountDownLatch(1);
     ExitHook leave = new ExitHook("almadia-leave-group", () -> awaitLeft(left));
     try (leave;
         GroupConsumer consumer = client.consumer(options)) {
-      read(consumer, end, sink);
+      read(consumer, notices, end, sink);
     } finally {
       left.countDown();
     }
@@ -188,11 +199,13 @@ final class GroupReader {
     }
   }
 
-  private void read(GroupConsumer consumer, @Nullable GroupEnd end, RecordSink sink) {
+  private void read(
+      GroupConsumer consumer, NoticePrinter notices, @Nullable GroupEnd end, RecordSink sink) {
     boolean isRead = true;
     IdleHint idle = new IdleHint(consumer, sink);
     while (isRead && !isEnding && sink.wantsMore()) {
       List<ConsumedRecord> polled = consumer.poll(POLL);
+      notices.checkJoin();
       List<ConsumedRecord> records = end == null ? polled : end.cut(polled, consumer);
       if (end != null
           && atMostOnce
@@ -299,8 +312,26 @@ final class GroupReader {
     /** Both the member and {@link GroupEnd} can find the same loss. */
     private final Map<TopicPartition, Long> lossEnds = new ConcurrentHashMap<>();
 
-    private NoticePrinter(RecordSink sink) {
+    private final long joinByNanos;
+    private volatile boolean hasJoined;
+    private volatile @Nullable AlmadiaException lastFailure;
+
+    private NoticePrinter(RecordSink sink, Duration timeout) {
       this.sink = sink;
+      this.joinByNanos = System.nanoTime() + timeout.toNanos();
+    }
+
+    /** A consumer waits for its brokers for ever, but a command must end. */
+    private void checkJoin() {
+      AlmadiaException failure = lastFailure;
+      if (!hasJoined && failure != null && System.nanoTime() - joinByNanos > 0) {
+        throw failure;
+      }
+    }
+
+    @Override
+    public void joined(String name) {
+      hasJoined = true;
     }
 
     private static String nameOf(TopicPartition partition) {
@@ -337,6 +368,7 @@ final class GroupReader {
 
     @Override
     public void streamFailed(String name, AlmadiaException failure) {
+      lastFailure = failure;
       // A refusal ends the command with a line of its own.
       if (failure.isTransient() || Errors.exitCode(failure) != ExitCode.AUTH) {
         sink.say("almadia: connection lost, reconnecting: " + Errors.oneLine(Errors.why(failure)));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import dev.almadia.client.Checkpoints.Checkpoint;
 import dev.almadia.internal.v1.OpaqueConsumeRecords;
 import dev.almadia.v1.CommitResult;
 import dev.almadia.v1.ConsumeAssigned;
@@ -22,7 +23,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,15 +30,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks a consumer's partitions from their assignment to their release, and sends their seeks and
  * pauses to the broker. Under the membership's lock.
  *
- * <p>{@link MemberCommits} sends their offsets, and {@link MemberCredit} their credit.
+ * <p>{@link Checkpoints} holds their offsets back until the output is stored, and {@link
+ * MemberCommits} sends them. {@link MemberCredit} sends their credit.
  */
-final class AssignedPartitions implements DirectReads.Member {
+final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member {
   /** Maximum number of failures queued for later polls. */
   private static final int FAILURES_MAX = 100;
 
@@ -49,6 +51,8 @@ final class AssignedPartitions implements DirectReads.Member {
   private final ConsumerLog log;
   private final MemberCommits commits;
   private final MemberCredit credit;
+  private final Checkpoints checkpoints;
+  private final PartitionCallbacks calls;
 
   private final Map<TopicPartition, OwnedPartition> owned = new LinkedHashMap<>();
 
@@ -58,24 +62,38 @@ final class AssignedPartitions implements DirectReads.Member {
   /** Round-robin queue of the partitions that may have records to deliver. */
   private final Deque<OwnedPartition> ready = new ArrayDeque<>();
 
-  /** The partitions whose onRevoke has not begun. */
-  private final Map<TopicPartition, OwnedPartition> revocations = new LinkedHashMap<>();
+  /** When each back-off ends; System.nanoTime. */
+  private final Map<OwnedPartition, Long> retryNanos = new HashMap<>();
 
   /** Assignments that have ended while a handler works on them. */
   private final Map<TopicPartition, OwnedPartition> endedInWork = new HashMap<>();
 
-  /** The partitions whose onRevoke is running. */
-  private final Set<TopicPartition> inOnRevoke = new HashSet<>();
-
   /** Failures that the next polls throw. */
   private final Deque<AlmadiaException> failures = new ArrayDeque<>();
 
+  /** A failed output that the next poll, commit or close throws; null if none. */
+  private @Nullable AlmadiaException outputFailure;
+
+  /** The partitions that this failure has sent back, until the poll after the one that throws. */
+  private final Set<OwnedPartition> rewound = new LinkedHashSet<>();
+
+  /** Whether the member closes, and so retries nothing. */
+  private boolean isClosing;
+
   private @Nullable ConsumeConnection stream;
 
-  AssignedPartitions(ConsumerContext context, CallbackQueue callbacks, ConsumerLog log) {
+  /** The executor runs a step later, under the lock. */
+  AssignedPartitions(
+      ConsumerContext context,
+      ConsumerOptions options,
+      CallbackQueue callbacks,
+      ConsumerLog log,
+      Executor underLock) {
     this.log = log;
-    this.options = context.options();
+    this.options = options;
     this.isPolled = context.isPolled();
+    this.checkpoints = new Checkpoints(context.output(), underLock, this);
+    this.calls = new PartitionCallbacks(options);
     this.listener = options.listener();
     this.callbacks = callbacks;
     this.commits = new MemberCommits(options, callbacks, log);
@@ -85,6 +103,11 @@ final class AssignedPartitions implements DirectReads.Member {
   /** The partitions, in the order in which they came. */
   List<OwnedPartition> all() {
     return List.copyOf(owned.values());
+  }
+
+  /** The partitions that the member can still commit. */
+  List<OwnedPartition> unreleased() {
+    return owned.values().stream().filter(one -> !one.isReleased).toList();
   }
 
   @Nullable OwnedPartition find(TopicPartition source) {
@@ -109,11 +132,16 @@ final class AssignedPartitions implements DirectReads.Member {
     return null;
   }
 
-  /** A new assignment gives no records until the handler and onRevoke of the last one return. */
+  /** Whether records may be waiting for the application. */
+  boolean hasRecords() {
+    return !ready.isEmpty() || owned.values().stream().anyMatch(OwnedPartition::isBusy);
+  }
+
+  /** A new assignment waits for its onAssign, and for the handler and onRevoke of the last one. */
   private void line(OwnedPartition partition) {
     if (!partition.isQueued
         && partition.isReady()
-        && !hasOnRevoke(partition.source)
+        && !calls.holdsRecords(partition.source)
         && !endedInWork.containsKey(partition.source)) {
       partition.isQueued = true;
       ready.add(partition);
@@ -153,6 +181,7 @@ final class AssignedPartitions implements DirectReads.Member {
       known =
           new OwnedPartition(source, assigned.getPartitionSessionId(), assigned.getStartOffset());
       owned.put(source, known);
+      calls.assigned(known);
       callbacks.add(() -> listener.assigned(source, assigned.getStartOffset()));
     } else {
       known.resumed(assigned.getPartitionSessionId(), assigned.getStartOffset());
@@ -182,10 +211,6 @@ final class AssignedPartitions implements DirectReads.Member {
     if (partition == null || from == null) {
       credit.discarded(records.getChargedBytes());
     } else {
-      if (partition.firstMissesDeletes(records)) {
-        callbacks.add(() -> log.missedDeletes(partition.source));
-        callbacks.add(() -> listener.deletesMissed(partition.source));
-      }
       returnCredit(partition, partition.add(records, from));
       line(partition);
     }
@@ -205,22 +230,8 @@ final class AssignedPartitions implements DirectReads.Member {
     OwnedPartition partition = bySession.get(sessionId);
     if (partition != null) {
       returnCredit(partition, partition.revoke(stream));
-      awaitOnRevoke(partition);
+      calls.leaves(partition);
       settle(partition);
-    }
-  }
-
-  private boolean hasOnRevoke(TopicPartition source) {
-    return revocations.containsKey(source) || inOnRevoke.contains(source);
-  }
-
-  private void awaitOnRevoke(OwnedPartition partition) {
-    if (options.onRevoke() != null
-        && !partition.awaitsOnRevoke
-        && !partition.isReleased
-        && !hasOnRevoke(partition.source)) {
-      partition.awaitsOnRevoke = true;
-      revocations.put(partition.source, partition);
     }
   }
 
@@ -257,6 +268,7 @@ final class AssignedPartitions implements DirectReads.Member {
       return;
     }
     returnCredit(partition, partition.stick(stream));
+    retryNanos.remove(partition);
     tellStopped(
         partition,
         partition.givenOffset(),
@@ -265,16 +277,23 @@ final class AssignedPartitions implements DirectReads.Member {
 
   void dataLoss(ConsumeDataLoss loss) {
     OwnedPartition partition = bySession.get(loss.getPartitionSessionId());
-    if (partition != null) {
-      callbacks.add(
-          () -> listener.dataLost(partition.source, loss.getFromOffset(), loss.getToOffset()));
+    if (partition == null) {
+      return;
+    }
+    TopicPartition source = partition.source;
+    if (loss.getDeletesMissed()) {
+      callbacks.add(() -> log.missedDeletes(source));
+      callbacks.add(() -> listener.deletesMissed(source));
+    } else {
+      callbacks.add(() -> log.skipped(source, loss.getFromOffset(), loss.getToOffset()));
+      callbacks.add(() -> listener.dataLost(source, loss.getFromOffset(), loss.getToOffset()));
     }
   }
 
   void seeked(ConsumeSeeked seeked) {
     OwnedPartition partition = bySession.get(seeked.getPartitionSessionId());
     if (partition != null) {
-      boolean unused = partition.seeked(seeked.getOffset());
+      partition.seeked(seeked.getOffset());
       settle(partition);
     }
   }
@@ -287,27 +306,41 @@ final class AssignedPartitions implements DirectReads.Member {
    * @param nextOffset the first record that was given out and not processed
    */
   void finish(OwnedPartition partition, long nextOffset) {
-    partition.workedOffset = nextOffset;
+    // A poll's caller may still react to the failure with a seek to the record that it had.
+    partition.isRewinding &= isPolled;
     returnCredit(partition, partition.finish(nextOffset, stream));
     settle(partition);
     boolean hasEnded = endedInWork.remove(partition.source, partition);
     line(hasEnded ? owned.getOrDefault(partition.source, partition) : partition);
   }
 
-  /** Takes a partition whose onRevoke is due; null if none. {@link #onRevokeEnded} follows. */
-  @Nullable OwnedPartition nextRevocation() {
-    for (OwnedPartition partition : revocations.values()) {
-      if (!partition.isBusy()) {
-        inOnRevoke.add(partition.source);
-        return revocations.remove(partition.source);
-      }
-    }
-    return null;
+  /** Whether {@link #nextCall} would return one. */
+  boolean isCallDue() {
+    return calls.due(endedInWork::containsKey) != null;
   }
 
-  void onRevokeEnded(OwnedPartition partition) {
-    partition.awaitsOnRevoke = false;
-    inOnRevoke.remove(partition.source);
+  /** Takes a call of onAssign or onRevoke; null if none is due. {@link #callEnded} follows. */
+  PartitionCallbacks.@Nullable Call nextCall() {
+    PartitionCallbacks.Call call = calls.due(endedInWork::containsKey);
+    if (call != null) {
+      calls.begin(call);
+    }
+    return call;
+  }
+
+  /** The failure is what the callback threw; null if it returned. */
+  void callEnded(PartitionCallbacks.Call call, @Nullable Throwable failure) {
+    OwnedPartition partition = call.partition();
+    calls.ended(call);
+    if (!call.isRevocation() && failure == null) {
+      partition.handlerFailures.reset();
+    } else if (!call.isRevocation() && failure != null) {
+      calls.assignFailed(partition, owns(partition));
+      if (!isPolled) {
+        partition.handlerFailures.failedAt(partition.workedOffset);
+        backOff(partition, partition.handlerFailures, partition.workedOffset, failure);
+      }
+    }
     OwnedPartition present = owned.get(partition.source);
     if (present != null) {
       settle(present);
@@ -316,21 +349,46 @@ final class AssignedPartitions implements DirectReads.Member {
   }
 
   /** Before the consumer closes: takes the partitions whose onRevoke has yet to run. */
-  Set<TopicPartition> takeRevocations() {
-    owned.values().forEach(this::awaitOnRevoke);
-    Set<TopicPartition> all = new LinkedHashSet<>(revocations.keySet());
-    revocations.clear();
-    return all;
+  List<TopicPartition> takeRevocations() {
+    isClosing = true;
+    owned.values().forEach(calls::leaves);
+    return calls.takeRevocations();
   }
 
-  /** The partitions that a failure has stopped. */
+  /** The partitions that a failure has stopped, or that have yet to get past one. */
   List<TopicPartition> failed() {
-    return owned.values().stream().filter(one -> one.hasFailed).map(one -> one.source).toList();
+    return owned.values().stream()
+        .filter(OwnedPartition::isFailing)
+        .map(one -> one.source)
+        .toList();
+  }
+
+  /** The handler has thrown. {@link #finish} follows. */
+  void handlerFailed(OwnedPartition partition, ConsumedRecord record, Throwable failure) {
+    partition.handlerFailures.failedAt(record.offset());
+    backOff(partition, partition.handlerFailures, record.offset(), failure);
+    if (options.retry()) {
+      int tries = partition.handlerFailures.tries();
+      callbacks.add(() -> log.retried(record, failure));
+      callbacks.add(() -> listener.retried(record, tries, failure));
+    }
+  }
+
+  /** Suspends a partition for the pause of its back-off. Without retries, it stops instead. */
+  private void backOff(OwnedPartition partition, Backoff backoff, long offset, Throwable failure) {
+    if (!options.retry()) {
+      stop(partition, offset, failure);
+    } else if (owns(partition)) {
+      hold(partition, partition.stop(stream));
+      partition.hasFailed = true;
+      retryNanos.merge(partition, System.nanoTime() + backoff.pauseNanos(), Math::max);
+    }
   }
 
   /** Stops a partition until the application resumes it or seeks. */
   void stop(OwnedPartition partition, long offset, Throwable failure) {
     hold(partition, partition.stop(stream));
+    retryNanos.remove(partition);
     tellStopped(partition, offset, failure);
   }
 
@@ -341,16 +399,6 @@ final class AssignedPartitions implements DirectReads.Member {
     }
     callbacks.add(() -> log.stopped(partition.source, offset, failure));
     callbacks.add(() -> listener.stopped(partition.source, offset, failure));
-  }
-
-  /** Suspends a partition until {@link #retry}. */
-  void wait(OwnedPartition partition) {
-    hold(partition, partition.stop(stream));
-  }
-
-  /** The pause is over. */
-  void retry(OwnedPartition partition) {
-    goOn(partition, partition::retry);
   }
 
   void pause(OwnedPartition partition) {
@@ -365,11 +413,26 @@ final class AssignedPartitions implements DirectReads.Member {
   }
 
   void resume(OwnedPartition partition) {
+    partition.forgetFailures();
     goOn(partition, partition::go);
   }
 
   void seek(OwnedPartition partition, Position position) {
-    goOn(partition, () -> returnCredit(partition, partition.seek(position, stream)));
+    if (!partition.wouldCancelRewind(position)) {
+      partition.forgetFailures();
+      goOn(partition, () -> move(partition, position));
+    }
+  }
+
+  private void move(OwnedPartition partition, Position position) {
+    returnCredit(partition, partition.seek(position, stream));
+    checkpoints.sought(partition);
+  }
+
+  /** A commit of the records in hand, which end at an offset, needs the offset of their seek. */
+  void findSeekTarget(OwnedPartition partition, long endOffset) {
+    partition.findSeekTarget(endOffset);
+    settle(partition);
   }
 
   @Override
@@ -381,6 +444,7 @@ final class AssignedPartitions implements DirectReads.Member {
   /** Sends the seek before the resume, so that no records arrive from the old position. */
   private void goOn(OwnedPartition partition, Runnable step) {
     boolean wasHeld = partition.isHeld();
+    retryNanos.remove(partition);
     step.run();
     settle(partition);
     if (wasHeld && !partition.isHeld()) {
@@ -401,7 +465,11 @@ final class AssignedPartitions implements DirectReads.Member {
                       .setPartitionSessionId(partition.sessionId())
                       .setPosition(position)));
     }
-    if (partition.isRevoking() && isDone(partition) && !partition.isReleased && stream != null) {
+    if (isIdleForRelease(partition) && commitsByItself()) {
+      checkpoints.beginProcessed(List.of(partition), true);
+    }
+    // An exactly-once consumer commits in its next transaction.
+    if (isIdleForRelease(partition) && (!options.isExactlyOnce() || partition.isCommitted())) {
       giveBack(List.of(partition));
       partition.isReleased = true;
       boolean unused = commits.maybeSend(stream, List.of(partition));
@@ -412,14 +480,18 @@ final class AssignedPartitions implements DirectReads.Member {
     }
   }
 
-  /** Without an onRevoke, nothing tells an application to commit, so its next commit is awaited. */
-  private boolean isDone(OwnedPartition partition) {
-    boolean awaitsCommit =
-        options.isExactlyOnce()
-            || (options.isManual() && !options.isAtMostOnce() && options.onRevoke() == null);
-    return !partition.isBusy()
-        && !partition.awaitsOnRevoke
-        && (!awaitsCommit || partition.isCommitted());
+  private boolean isIdleForRelease(OwnedPartition partition) {
+    return partition.isRevoking()
+        && !partition.isReleased
+        && stream != null
+        && owns(partition)
+        && !partition.isBusy()
+        && !calls.holdsRelease(partition.source)
+        && !checkpoints.holds(partition);
+  }
+
+  private boolean commitsByItself() {
+    return !options.isManual() && !options.isAtMostOnce();
   }
 
   /** At most once: lowers the committed offsets to the records that the application has not got. */
@@ -427,25 +499,102 @@ final class AssignedPartitions implements DirectReads.Member {
     commits.giveBack(stream, partitions);
   }
 
-  /** Takes the next unreported failure; null if none. */
-  @Nullable AlmadiaException nextFailure() {
-    return failures.poll();
+  /** Throws the next failure that the application has not been told of, if there is one. */
+  void raiseFailure() {
+    raiseOutputFailure();
+    // The caller of poll has had its chance to react to that failure.
+    rewound.forEach(partition -> partition.isRewinding = false);
+    rewound.clear();
+    raise(failures.poll());
+  }
+
+  void raiseOutputFailure() {
+    AlmadiaException failure = outputFailure;
+    outputFailure = null;
+    raise(failure);
+  }
+
+  private static void raise(@Nullable AlmadiaException failure) {
+    if (failure != null) {
+      // The copy has the caller's own stack trace.
+      throw failure.withOutcome(failure.outcome());
+    }
   }
 
   // Commits and credit.
 
-  /** Sends the periodic commits and credit. */
+  /** Ends the back-offs that are over, and sends the periodic commits and credit. */
   void tick(long now) {
+    for (OwnedPartition partition : List.copyOf(retryNanos.keySet())) {
+      if (now - retryNanos.getOrDefault(partition, now) >= 0) {
+        goOn(partition, partition::retry);
+      }
+    }
     if (stream == null) {
       return;
     }
-    commits.tick(stream, owned.values(), now);
+    if (commits.isPeriodOver(now)) {
+      if (commitsByItself() && !checkpoints.isWaiting()) {
+        checkpoints.beginProcessed(unreleased(), false);
+      }
+      boolean unused = commits.maybeSend(stream, owned.values());
+    }
     credit.tick(stream, owned.values(), now);
   }
 
-  /** Sends all due commits. Returns whether any commit is still pending. */
+  /** Commits these offsets once all records that the client has queued so far are stored. */
+  Checkpoint commit(Map<OwnedPartition, Long> offsets) {
+    return checkpoints.begin(offsets);
+  }
+
+  @Override
+  public void outputStored(Set<OwnedPartition> partitions) {
+    boolean unused = commits.maybeSend(stream, partitions.stream().filter(this::owns).toList());
+    partitions.stream().filter(OwnedPartition::isRevoking).forEach(this::settle);
+  }
+
+  @Override
+  public void outputFailed(AlmadiaException failure) {
+    if (isPolled || isClosing) {
+      outputFailure = failure;
+    }
+    callbacks.add(() -> log.outputFailed(failure));
+    for (OwnedPartition partition : all()) {
+      if (partition.hasUnsafeWork() && !options.isExactlyOnce()) {
+        rewind(partition, failure);
+      }
+      settle(partition);
+    }
+  }
+
+  private void rewind(OwnedPartition partition, AlmadiaException failure) {
+    Position safe = partition.rewind();
+    partition.isRewinding = isPolled || partition.isBusy();
+    if (isPolled) {
+      rewound.add(partition);
+      goOn(partition, () -> move(partition, safe));
+    } else {
+      move(partition, safe);
+      partition.outputFailures.failedAt(safe.getOffset());
+      backOff(partition, partition.outputFailures, safe.getOffset(), failure);
+    }
+  }
+
+  /** Sends all due commits, for a close. Returns whether any commit is still to be confirmed. */
   boolean flush() {
-    return commits.maybeSend(stream, owned.values()) || commits.isPending();
+    if (commitsByItself() && !checkpoints.isWaiting()) {
+      checkpoints.beginProcessed(unreleased(), true);
+    }
+    return commits.maybeSend(stream, owned.values())
+        || commits.isPending()
+        || checkpoints.isWaiting()
+        || (commitsByItself()
+            && owned.values().stream().anyMatch(OwnedPartition::awaitsSeekTarget));
+  }
+
+  /** Whether automatic commits have yet to cover processed records. */
+  boolean isBehind() {
+    return commitsByItself() && !unreleased().stream().allMatch(OwnedPartition::isCommitted);
   }
 
   /** Whether this assignment of the partition still holds. */
@@ -532,7 +681,7 @@ final class AssignedPartitions implements DirectReads.Member {
   }
 
   private void lose(OwnedPartition partition) {
-    awaitOnRevoke(partition);
+    calls.leaves(partition);
     remove(partition);
     callbacks.add(() -> listener.lost(partition.source));
   }
@@ -541,6 +690,8 @@ final class AssignedPartitions implements DirectReads.Member {
     if (partition.isBusy() && !isPolled && !options.isExactlyOnce()) {
       endedInWork.put(partition.source, partition);
     }
+    calls.removed(partition);
+    retryNanos.remove(partition);
     credit.ended(stream, partition.end(stream));
     boolean unused = owned.remove(partition.source, partition);
     boolean unusedToo = bySession.values().removeIf(one -> one == partition);

@@ -9,6 +9,9 @@ final class CommitState {
   /** Highest offset requested for commit; never decreases. */
   private long wantedOffset;
 
+  /** The output of the records below it is stored. Unlike a commit, it follows a seek back. */
+  private long safeOffset;
+
   /** Last offset sent on this stream. Reset to committedOffset to trigger a retry. */
   private long sentOffset;
 
@@ -19,6 +22,7 @@ final class CommitState {
 
   CommitState(long committedOffset) {
     this.wantedOffset = committedOffset;
+    this.safeOffset = committedOffset;
     over(committedOffset);
   }
 
@@ -28,9 +32,19 @@ final class CommitState {
     sentOffset = knownOffset;
   }
 
-  /** Requests a commit up to this offset (exclusive). */
+  /** Requests a commit up to this offset (exclusive), whose output is stored. */
   void want(long offset) {
     wantedOffset = Math.max(wantedOffset, offset);
+    safeOffset = Math.max(safeOffset, offset);
+  }
+
+  long safeOffset() {
+    return safeOffset;
+  }
+
+  /** The records from this offset on come again. */
+  void sought(long offset) {
+    safeOffset = Math.min(safeOffset, offset);
   }
 
   /**

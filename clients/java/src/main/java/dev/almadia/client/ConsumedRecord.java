@@ -2,6 +2,7 @@
 package dev.almadia.client;
 
 import dev.almadia.v1.Record;
+import dev.almadia.v1.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,10 @@ public record ConsumedRecord(
   public ConsumedRecord(
       String topic, int partition, long offset, long appendTimeMs, long assignment, Record record) {
     this(topic, partition, offset, appendTimeMs, assignment, record, "");
+  }
+
+  TopicPartition source() {
+    return TopicPartition.newBuilder().setTopic(topic).setPartition(partition).build();
   }
 
   /** The record's own time, or the append time if it has none; milliseconds since 1970. */

@@ -17,6 +17,9 @@ public interface ConsumerListener {
   /** A consumer was created. */
   default void opened(GroupConsumer consumer) {}
 
+  /** A broker has accepted the consumer into its group, at first or after a lost connection. */
+  default void joined(String group) {}
+
   /** A consumer was closed, or has ended with a failure. */
   default void closed(GroupConsumer consumer) {}
 
@@ -48,9 +51,10 @@ public interface ConsumerListener {
   default void dataLost(TopicPartition partition, long fromOffset, long toOffset) {}
 
   /**
-   * Compaction may have removed a tombstone before the consumer read it, because the consumer was
-   * more than {@code compaction.deletes} behind. A table that was built from the records may have
-   * deleted keys. Reading goes on.
+   * Compaction has removed a tombstone before the consumer read it, because the consumer was more
+   * than {@code compaction.deletes} behind. A table that was built from the records may have
+   * deleted keys. Only a consumer with {@link ConsumerOptions#withSkippedDataLoss} reads on and
+   * hears this; for any other the partition stops with DELETES_MISSED.
    */
   default void deletesMissed(TopicPartition partition) {}
 

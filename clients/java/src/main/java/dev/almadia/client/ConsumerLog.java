@@ -40,7 +40,7 @@ final class ConsumerLog {
             + first.getPartition()
             + " of '"
             + first.getTopic()
-            + "'. Their records wait until you call resume or seek",
+            + "'. Their records wait until a retry succeeds, or you call resume or seek",
         null);
   }
 
@@ -62,11 +62,58 @@ final class ConsumerLog {
         failure);
   }
 
+  void callbackFailed(String name, TopicPartition partition, Throwable failure) {
+    failures.warn(
+        name + failure.getClass(),
+        "the "
+            + name
+            + " of "
+            + consumer
+            + " threw for partition "
+            + partition.getPartition()
+            + " of '"
+            + partition.getTopic()
+            + "'",
+        failure);
+  }
+
+  void outputFailed(AlmadiaException why) {
+    failures.warn(
+        consumer + " could not commit, because a record that its client sent has failed",
+        why,
+        "The uncommitted records come again. To go on despite such a failure, wait for the future of send and catch it");
+  }
+
+  void closedUncommitted() {
+    failures.write(
+        consumer
+            + " has closed before a broker confirmed its last commit. The next owner of its partitions may repeat records",
+        null);
+  }
+
+  void dropped() {
+    failures.write(
+        consumer + " was dropped without a close, and leaves its group. Close it to do so at once",
+        null);
+  }
+
+  void skipped(TopicPartition partition, long fromOffset, long toOffset) {
+    failures.warn(
+        "loss in " + partition.getTopic() + "/" + partition.getPartition(),
+        consumer
+            + " skips up to "
+            + (toOffset - fromOffset)
+            + " records of "
+            + placeOf(partition.getTopic(), partition.getPartition(), fromOffset)
+            + ", which were removed before it read them. Raise the topic's retention, or read faster",
+        null);
+  }
+
   void missedDeletes(TopicPartition partition) {
     failures.warn(
         "deletes of " + partition.getTopic(),
         consumer
-            + " may have missed tombstones of '"
+            + " has missed tombstones of '"
             + partition.getTopic()
             + "', which compaction has removed. "
             + TombstoneWatch.REMEDY,

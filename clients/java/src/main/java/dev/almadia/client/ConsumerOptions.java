@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param retry if true, a handler that throws gets the same record again, with a backoff from 100
  *     ms to 30 s. If false, the partition stops at that record
  * @param listener receives assignment changes and failures
+ * @param onAssign runs before a partition's first record; null for nothing
  * @param onRevoke runs before a partition leaves the consumer; null for nothing
  */
 public record ConsumerOptions(
@@ -35,6 +36,7 @@ public record ConsumerOptions(
     Duration commitInterval,
     boolean retry,
     ConsumerListener listener,
+    @Nullable Consumer<TopicPartition> onAssign,
     @Nullable Consumer<TopicPartition> onRevoke) {
   private static final long BUFFER_BYTES_MIN = 64L << 10;
   private static final long BUFFER_BYTES_MAX = 1L << 30;
@@ -56,18 +58,6 @@ public record ConsumerOptions(
         "commitInterval: from 100 ms to below 2 h, or zero");
   }
 
-  /** Creates options without {@code onRevoke}. */
-  public ConsumerOptions(
-      ConsumeOpen membership,
-      long bufferBytes,
-      int threads,
-      int pollRecords,
-      Duration commitInterval,
-      boolean retry,
-      ConsumerListener listener) {
-    this(membership, bufferBytes, threads, pollRecords, commitInterval, retry, listener, null);
-  }
-
   private static void check(boolean holds, String rule) {
     if (!holds) {
       throw new IllegalArgumentException(rule);
@@ -77,7 +67,7 @@ public record ConsumerOptions(
   /**
    * Returns the default options for reading these topics in a group: at-least-once delivery, a 16
    * MiB buffer, 4 threads, 500 records per poll and one commit per second. A partition without a
-   * committed offset starts at its earliest record. A partition stops if the handler fails.
+   * committed offset starts at its earliest record. A record whose handler fails comes again.
    */
   public static ConsumerOptions of(String group, String... topics) {
     return of(ConsumeOpen.newBuilder().setGroup(group).addAllTopics(List.of(topics)).build());
@@ -99,8 +89,10 @@ public record ConsumerOptions(
         4,
         500,
         Duration.ofSeconds(1),
-        false,
-        ConsumerListener.NONE);
+        true,
+        ConsumerListener.NONE,
+        null,
+        null);
   }
 
   private ConsumerOptions with(ConsumeOpen.Builder changed) {
@@ -112,6 +104,7 @@ public record ConsumerOptions(
         commitInterval,
         retry,
         listener,
+        onAssign,
         onRevoke);
   }
 
@@ -167,6 +160,15 @@ public record ConsumerOptions(
     return with(membership.toBuilder().setSessionTimeoutMs(millis(timeout)));
   }
 
+  /**
+   * Sets how long a partition's records may go without progress before the group removes the
+   * consumer, which then ends with MEMBER_FENCED. By default it is only shown as stalled.
+   */
+  public ConsumerOptions withStallLimit(Duration limit) {
+    check(limit.toMillis() >= 1, "stallLimit: at least 1 ms");
+    return with(membership.toBuilder().setStallLimitMs(limit.toMillis()));
+  }
+
   private static int millis(Duration duration) {
     check(
         !duration.isNegative()
@@ -175,7 +177,10 @@ public record ConsumerOptions(
     return (int) duration.toMillis();
   }
 
-  /** Skips records that were removed before they were read, instead of stopping the partition. */
+  /**
+   * Logs a warning and reads on if records or tombstones were removed before they were read. By
+   * default the partition stops.
+   */
   public ConsumerOptions withSkippedDataLoss() {
     return with(membership.toBuilder().setOnDataLoss(OnDataLoss.ON_DATA_LOSS_SKIP));
   }
@@ -201,44 +206,121 @@ public record ConsumerOptions(
   /** Sets the limit on buffered, unprocessed records. */
   public ConsumerOptions withBufferBytes(long bytes) {
     return new ConsumerOptions(
-        membership, bytes, threads, pollRecords, commitInterval, retry, listener, onRevoke);
+        membership,
+        bytes,
+        threads,
+        pollRecords,
+        commitInterval,
+        retry,
+        listener,
+        onAssign,
+        onRevoke);
   }
 
   /** Sets how many partitions the handler processes concurrently. */
   public ConsumerOptions withThreads(int count) {
     return new ConsumerOptions(
-        membership, bufferBytes, count, pollRecords, commitInterval, retry, listener, onRevoke);
+        membership,
+        bufferBytes,
+        count,
+        pollRecords,
+        commitInterval,
+        retry,
+        listener,
+        onAssign,
+        onRevoke);
   }
 
   /** Sets the maximum number of records per poll. */
   public ConsumerOptions withPollRecords(int records) {
     return new ConsumerOptions(
-        membership, bufferBytes, threads, records, commitInterval, retry, listener, onRevoke);
+        membership,
+        bufferBytes,
+        threads,
+        records,
+        commitInterval,
+        retry,
+        listener,
+        onAssign,
+        onRevoke);
   }
 
   /** Sets the interval of automatic commits. */
   public ConsumerOptions withCommitInterval(Duration interval) {
     check(!interval.isZero(), "commitInterval: from 100 ms to below 2 h");
     return new ConsumerOptions(
-        membership, bufferBytes, threads, pollRecords, interval, retry, listener, onRevoke);
+        membership,
+        bufferBytes,
+        threads,
+        pollRecords,
+        interval,
+        retry,
+        listener,
+        onAssign,
+        onRevoke);
   }
 
   /** Disables automatic commits. Only {@link GroupConsumer#commit} commits. */
   public ConsumerOptions withManualCommits() {
     return new ConsumerOptions(
-        membership, bufferBytes, threads, pollRecords, Duration.ZERO, retry, listener, onRevoke);
+        membership,
+        bufferBytes,
+        threads,
+        pollRecords,
+        Duration.ZERO,
+        retry,
+        listener,
+        onAssign,
+        onRevoke);
   }
 
-  /** Sets whether a handler that throws gets the same record again. */
+  /**
+   * Sets whether a handler that throws gets the same record again, which is the default. Otherwise
+   * its partition stops until {@link GroupConsumer#resume} or {@link GroupConsumer#seek}.
+   */
   public ConsumerOptions withRetry(boolean on) {
     return new ConsumerOptions(
-        membership, bufferBytes, threads, pollRecords, commitInterval, on, listener, onRevoke);
+        membership,
+        bufferBytes,
+        threads,
+        pollRecords,
+        commitInterval,
+        on,
+        listener,
+        onAssign,
+        onRevoke);
   }
 
   /** Sets the listener. */
   public ConsumerOptions withListener(ConsumerListener hears) {
     return new ConsumerOptions(
-        membership, bufferBytes, threads, pollRecords, commitInterval, retry, hears, onRevoke);
+        membership,
+        bufferBytes,
+        threads,
+        pollRecords,
+        commitInterval,
+        retry,
+        hears,
+        onAssign,
+        onRevoke);
+  }
+
+  /**
+   * Sets a callback that runs before the first record of each assigned partition, so that it can
+   * load state or call {@link GroupConsumer#seek}. It runs inside {@code poll} or on a handler's
+   * thread. If it throws, it runs again: in the next poll, or as a failed handler would.
+   */
+  public ConsumerOptions withOnAssign(Consumer<TopicPartition> callback) {
+    return new ConsumerOptions(
+        membership,
+        bufferBytes,
+        threads,
+        pollRecords,
+        commitInterval,
+        retry,
+        listener,
+        callback,
+        onRevoke);
   }
 
   /**
@@ -250,7 +332,15 @@ public record ConsumerOptions(
    */
   public ConsumerOptions withOnRevoke(Consumer<TopicPartition> callback) {
     return new ConsumerOptions(
-        membership, bufferBytes, threads, pollRecords, commitInterval, retry, listener, callback);
+        membership,
+        bufferBytes,
+        threads,
+        pollRecords,
+        commitInterval,
+        retry,
+        listener,
+        onAssign,
+        callback);
   }
 
   /** The part of the buffer that one partition may fill. */

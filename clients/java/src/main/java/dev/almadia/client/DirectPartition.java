@@ -117,9 +117,6 @@ final class DirectPartition {
         .setHighWatermark(highWatermark)
         .setChargedRecords(records)
         .setChargedBytes(bytes)
-        .setCompactedBefore(response.getCompactedBefore())
-        .setDeletesRemovedBefore(response.getDeletesRemovedBefore())
-        .setLogStartOffset(response.getCompactedBefore() == 0 ? 0 : response.getLogStartOffset())
         .build();
   }
 }

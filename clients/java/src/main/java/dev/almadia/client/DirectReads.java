@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Only plain reading happens here. A partition returns to the stream when its buffer is dropped,
  * because a seek follows every drop. That covers a pause, a seek, a failed handler and a
  * revocation. A failed or idle read drops the buffer too, so the stream deals with every error.
+ * Only the broker can tell whether the group has missed tombstones, so offsets from which
+ * compaction has removed some are read on the stream too.
  */
 final class DirectReads {
   /** The brokers' limit for one call. Further partitions stay on the stream. */
@@ -147,7 +149,11 @@ final class DirectReads {
       return false;
     }
     int leaderId = records.getLeaderBrokerId();
-    Route route = leaderId == 0 || !owned.isWanted() ? null : leaders.find(leaderId, owned.source);
+    boolean mayMove =
+        leaderId != 0
+            && owned.isWanted()
+            && records.getDeletesRemovedBefore() <= records.getNextOffset();
+    Route route = mayMove ? leaders.find(leaderId, owned.source) : null;
     if (route != null) {
       Lane lane = lanes.computeIfAbsent(leaderId, id -> new Lane(route));
       lane.route = route;
@@ -312,6 +318,10 @@ final class DirectReads {
   private void take(Lane lane, DirectPartition direct, OpaqueFetchedPartition result) {
     if (!result.hasResponse()) {
       failed(lane, direct);
+      return;
+    }
+    if (result.getResponse().getDeletesRemovedBefore() > direct.nextOffset()) {
+      returnToStream(direct);
       return;
     }
     try {

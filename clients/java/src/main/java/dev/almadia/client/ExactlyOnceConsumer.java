@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import dev.almadia.client.Checkpoints.Checkpoint;
 import dev.almadia.client.OwnedPartition.Chunk;
 import dev.almadia.v1.ConsumeCommit;
 import dev.almadia.v1.ConsumeCommitted;
 import dev.almadia.v1.TopicPartition;
+import java.lang.ref.Reference;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -83,7 +86,8 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
    * @return the number of input records whose commit was confirmed. It is 0 if none came, if the
    *     thread was interrupted, or if the commit was refused or its answer lost; just call again
    * @throws AlmadiaException if a retry is unlikely to help, as with a missing output topic, and as
-   *     {@link GroupConsumer#poll} does
+   *     {@link GroupConsumer#poll} does: also if a record has failed that the handler sent outside
+   *     the transaction
    */
   public int process(Duration atMost, BiConsumer<ConsumedRecord, TransactionWriter> handler) {
     Chunk first = readFailure == null ? take(options.pollRecords(), atMost) : null;
@@ -99,12 +103,13 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
     try {
       return attempt.run(first, handler);
     } catch (AlmadiaException e) {
-      if (!e.isTransient()) {
+      if (!e.isTransient() || attempt.hasFailedOutput) {
         throw e;
       }
       return retryAfter(e);
     } finally {
       attempt.end();
+      Reference.reachabilityFence(this);
     }
   }
 
@@ -131,6 +136,7 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
   private final class Attempt {
     private final Set<OwnedPartition> inputs = new LinkedHashSet<>();
     private boolean isCommitted;
+    private boolean hasFailedOutput;
 
     int run(@Nullable Chunk first, BiConsumer<ConsumedRecord, TransactionWriter> handler) {
       if (first != null) {
@@ -144,6 +150,7 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
                 first,
                 record ->
                     tracer.process(consumer.group(), record, () -> handler.accept(record, writer)));
+        awaitPlainOutput();
         writer.seal();
         return commit(handle, writer, records);
       } catch (RuntimeException e) {
@@ -159,6 +166,19 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
           calls.abandon(handle);
         }
       }
+    }
+
+    /** The commit also waits for the records that the client has queued outside transactions. */
+    private void awaitPlainOutput() {
+      Checkpoint checkpoint = membership.changed(held -> held.commit(new HashMap<>()));
+      membership.await(
+          held -> {
+            hasFailedOutput = checkpoint.failure() != null;
+            held.raiseOutputFailure();
+            return checkpoint.isStored();
+          },
+          "Commit",
+          output.producer().deliveryTimeout());
     }
 
     private int gather(@Nullable Chunk first, Consumer<ConsumedRecord> handler) {

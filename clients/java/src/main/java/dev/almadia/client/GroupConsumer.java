@@ -2,18 +2,17 @@
 package dev.almadia.client;
 
 import dev.almadia.client.OwnedPartition.Chunk;
-import dev.almadia.v1.Failure;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.TopicPartition;
-import io.grpc.Status;
+import java.lang.ref.Reference;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -29,42 +28,43 @@ import org.jspecify.annotations.Nullable;
  *       next poll starts.
  * </ul>
  *
+ * <p>Every commit first waits for the records that the same client has queued. If one of them
+ * fails, and the program has not waited for it, the consumer goes back so that its input comes
+ * again.
+ *
+ * <p>A consumer with a handler keeps the JVM alive, and is closed when the JVM exits. One that is
+ * polled is closed when the program drops it. Closing the client closes both kinds.
+ *
  * <p>Delivery is at least once by default. The manual's page "The client contract" says what an
  * exception, a seek, a close, a revocation, a slow handler and a lost connection each do.
  *
  * <p>Thread-safe, except for {@link #poll}.
  */
 public final class GroupConsumer implements AutoCloseable {
-  /** How long a handler may work on the last record when the consumer is closed. */
-  private static final Duration CLOSE_MAX = Duration.ofSeconds(30);
-
   /** The brokers' default. */
   private static final int REVOKE_TIMEOUT_MS = 30_000;
 
+  /** The program's own options. Nothing else holds their callbacks strongly. */
   private final ConsumerOptions options;
+
   private final PollLimit pollLimit;
+  private final ConsumerLifecycle lifecycle;
   private final GroupMembership membership;
-  private final SafeTracer tracer;
-  private final @Nullable HandlerThreads threads;
 
   /** The records and time of the last poll. Shared by the polling and committing threads. */
   private volatile @Nullable Polled polled;
 
   private record Polled(Chunk chunk, long nanos) {}
 
-  private GroupConsumer(ConsumerContext context, @Nullable RecordHandler handler) {
-    this.options = context.options();
+  GroupConsumer(ConsumerLifecycle lifecycle, ConsumerOptions options) {
+    this.options = options;
     int revokeMs = options.membership().getRevokeTimeoutMs();
     this.pollLimit =
         new PollLimit(
             options.pollRecords(),
             TimeUnit.MILLISECONDS.toNanos(revokeMs == 0 ? REVOKE_TIMEOUT_MS : revokeMs));
-    this.membership = new GroupMembership(context);
-    this.tracer = context.tracer();
-    this.threads =
-        handler == null
-            ? null
-            : new HandlerThreads(membership, options, tracer.around(group(), handler));
+    this.lifecycle = lifecycle;
+    this.membership = lifecycle.membership;
   }
 
   /** Creates and starts a consumer. */
@@ -72,11 +72,9 @@ public final class GroupConsumer implements AutoCloseable {
     if (handler != null) {
       checkNotExactlyOnce(context.options());
     }
-    GroupConsumer consumer = new GroupConsumer(context, handler);
-    consumer.membership.begin(consumer);
-    if (consumer.threads != null) {
-      consumer.threads.start();
-    }
+    ConsumerLifecycle lifecycle = new ConsumerLifecycle(context, handler);
+    GroupConsumer consumer = new GroupConsumer(lifecycle, context.options());
+    lifecycle.start(consumer);
     return consumer;
   }
 
@@ -120,11 +118,12 @@ public final class GroupConsumer implements AutoCloseable {
    * @return the records in order; empty on timeout, after close, or if the thread was interrupted
    * @throws AlmadiaException if the consumer has failed. Also thrown once for each partition that
    *     stops, for example with OFFSET_OUT_OF_RANGE after its next records were removed; the next
-   *     poll continues with the other partitions
+   *     poll continues with the other partitions. And thrown once after an output has failed; the
+   *     next polls return its input again
    */
   public List<ConsumedRecord> poll(Duration atMost) {
     checkNotExactlyOnce(options);
-    if (threads != null) {
+    if (lifecycle.hasHandler()) {
       throw new IllegalStateException("poll is not allowed: the consumer has a handler");
     }
     finishPolled();
@@ -138,11 +137,13 @@ public final class GroupConsumer implements AutoCloseable {
       partition.handedOffset = Math.max(partition.handedOffset, chunk.nextOffset());
       polled = new Polled(chunk, System.nanoTime());
       List<ConsumedRecord> records = List.copyOf(chunk.records());
-      tracer.polled(group(), records, start);
+      lifecycle.tracer.polled(group(), records, start);
       return records;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return List.of();
+    } finally {
+      Reference.reachabilityFence(this);
     }
   }
 
@@ -158,101 +159,55 @@ public final class GroupConsumer implements AutoCloseable {
 
   /** Marks a chunk's first records as processed. Their processing began at {@code startNanos}. */
   void finish(Chunk chunk, int count, long startNanos) {
+    membership.markOutput(chunk.partition(), chunk.offsetAfter(count));
     membership.locked(held -> held.finish(chunk.partition(), chunk.offsetAfter(count)));
     options.listener().processed(chunk.partition().source, count, System.nanoTime() - startNanos);
   }
 
   /**
-   * Commits all processed records, including the last poll's, and waits until the commit is
-   * durable. It does not pass the target of a {@link #seek}.
+   * Commits all processed records, and waits until their output is stored and the commit is
+   * durable. It includes the last poll's records, or the record of the handler that calls it. After
+   * a {@link #seek} it commits the target.
    *
-   * @throws AlmadiaException COMMIT_STALE if another member now owns one of the partitions
+   * <p>With manual commits and several threads, a handler's call covers only its own partition. A
+   * call in onRevoke covers what was processed when the callback began.
+   *
+   * @throws AlmadiaException COMMIT_STALE if another member now owns one of the partitions, or the
+   *     failure of an output; the uncommitted records then come again
    */
   public void commit() {
     checkNotExactlyOnce(options);
-    Map<OwnedPartition, Long> offsets = new HashMap<>();
-    Polled last = polled;
-    membership.locked(
-        held -> {
-          for (OwnedPartition partition : held.all()) {
-            offsets.put(partition, partition.workedOffset);
-          }
-          if (last != null) {
-            offsets.put(last.chunk().partition(), last.chunk().nextOffset());
-          }
-          offsets.replaceAll(OwnedPartition::committable);
-          commit(held, offsets);
-        });
-    await(offsets);
+    try {
+      lifecycle.commits.commit(polledChunk());
+    } finally {
+      Reference.reachabilityFence(this);
+    }
+  }
+
+  /** Commits a record and all earlier ones in its partition. See {@link #commit(Collection)}. */
+  public void commit(ConsumedRecord record) {
+    commit(List.of(record));
   }
 
   /**
-   * Commits these records and all earlier ones in their partitions, and waits until the commit is
-   * durable.
+   * Commits these records and all earlier ones in their partitions, and waits until their output is
+   * stored and the commit is durable. It passes neither the target of a {@link #seek}, nor a record
+   * that another handler still holds. It leaves out records that a failed output has taken back.
    *
-   * @throws AlmadiaException COMMIT_STALE if another member now owns one of the partitions
+   * @throws AlmadiaException as {@link #commit()} does
    */
   public void commit(Collection<ConsumedRecord> records) {
     checkNotExactlyOnce(options);
-    Map<OwnedPartition, Long> offsets = new HashMap<>();
-    membership.locked(
-        held -> {
-          for (ConsumedRecord record : records) {
-            OwnedPartition partition = held.ofSession(record.assignment());
-            if (partition == null) {
-              throw stale(record.topic(), record.partition());
-            }
-            offsets.merge(partition, record.offset() + 1, Math::max);
-          }
-          commit(held, offsets);
-        });
-    await(offsets);
-  }
-
-  private static void commit(AssignedPartitions held, Map<OwnedPartition, Long> offsets) {
-    offsets.forEach((partition, offset) -> partition.mark.want(offset));
-    boolean unused = held.flush();
-  }
-
-  private void await(Map<OwnedPartition, Long> offsets) {
-    if (options.isAtMostOnce()) {
-      return; // the broker did it before it sent them
+    try {
+      lifecycle.commits.commit(records, polledChunk());
+    } finally {
+      Reference.reachabilityFence(this);
     }
-    membership.await(
-        held -> {
-          boolean isDone = true;
-          for (Map.Entry<OwnedPartition, Long> one : offsets.entrySet()) {
-            OwnedPartition partition = one.getKey();
-            AlmadiaException refusal = partition.mark.refusal();
-            if (refusal != null) {
-              throw refusal;
-            }
-            boolean isCommitted = partition.mark.isCommitted(one.getValue());
-            if (!isCommitted && held.find(partition.source) != partition) {
-              throw stale(partition.source.getTopic(), partition.source.getPartition());
-            }
-            isDone &= isCommitted;
-          }
-          return isDone;
-        },
-        "Commit");
   }
 
-  private static AlmadiaException stale(String topic, int partition) {
-    Failure failure =
-        Failure.newBuilder()
-            .setCode(Status.Code.ABORTED.value())
-            .setReason("COMMIT_STALE")
-            .setMessage(
-                "partition "
-                    + partition
-                    + " of '"
-                    + topic
-                    + "' is no longer assigned to this consumer")
-            .putMetadata("topic", topic)
-            .putMetadata("partition", String.valueOf(partition))
-            .build();
-    return AlmadiaException.ofPart(failure, Outcome.NOT_APPLIED, "Commit", "");
+  private @Nullable Chunk polledChunk() {
+    Polled last = polled;
+    return last == null ? null : last.chunk();
   }
 
   /** The currently assigned partitions. */
@@ -260,7 +215,10 @@ public final class GroupConsumer implements AutoCloseable {
     return assigned().stream().map(partition -> partition.source).toList();
   }
 
-  /** The partitions that a failure has stopped until {@link #resume} or {@link #seek}. */
+  /**
+   * The partitions that a failure holds up: those that are being retried, and those that have
+   * stopped until {@link #resume} or {@link #seek}.
+   */
   public List<TopicPartition> stoppedPartitions() {
     return membership.asked(AssignedPartitions::failed);
   }
@@ -279,7 +237,12 @@ public final class GroupConsumer implements AutoCloseable {
         held ->
             held.all().stream()
                 .collect(
-                    Collectors.toMap(partition -> partition.source, OwnedPartition::givenOffset)));
+                    Collectors.toMap(partition -> partition.source, GroupConsumer::positionOf)));
+  }
+
+  /** A retry in hand does not move the position past the record that fails. */
+  private static long positionOf(OwnedPartition partition) {
+    return partition.isFailing() ? partition.workedOffset : partition.givenOffset();
   }
 
   private List<OwnedPartition> assigned() {
@@ -287,62 +250,60 @@ public final class GroupConsumer implements AutoCloseable {
   }
 
   /**
-   * Moves the read position of a partition. The seek takes effect when the running handler call
-   * returns, or when the next poll starts. Records from the target on no longer count as processed,
-   * so you can seek back to a record that has failed. It commits nothing. To move committed offsets
-   * backward, use {@link GroupAdmin#resetOffsets}.
+   * Moves the read position of a partition, and ends its back-off. The seek takes effect when the
+   * running handler call returns, or when the next poll starts. Records from the target on no
+   * longer count as processed, so you can seek back to a record that has failed. Records that it
+   * skips count as processed. To move committed offsets backward, use {@link
+   * GroupAdmin#resetOffsets}.
    *
-   * @throws IllegalArgumentException if the partition is not assigned to this consumer
+   * <p>It ignores a partition that the consumer does not own. If a failed output has just sent the
+   * partition further back, the partition continues there.
    */
   public void seek(TopicPartition partition, Position position) {
     checkNotExactlyOnce(options);
-    membership.locked(held -> held.seek(owned(held, partition), position));
+    forOwned(List.of(partition), (held, owned) -> held.seek(owned, position));
   }
 
-  /**
-   * Pauses delivery of partitions. They stay assigned.
-   *
-   * @throws IllegalArgumentException if a partition is not assigned to this consumer
-   */
+  /** Pauses delivery of partitions, which stay assigned. It ignores those that it does not own. */
   public void pause(Collection<TopicPartition> partitions) {
-    membership.locked(held -> partitions.forEach(partition -> held.pause(owned(held, partition))));
+    forOwned(partitions, AssignedPartitions::pause);
   }
 
   /**
-   * Resumes paused or stopped partitions at their current positions.
-   *
-   * @throws IllegalArgumentException if a partition is not assigned to this consumer
+   * Resumes paused or stopped partitions at their current positions, and ends their back-off. It
+   * ignores those that it does not own.
    */
   public void resume(Collection<TopicPartition> partitions) {
-    membership.locked(held -> partitions.forEach(partition -> held.resume(owned(held, partition))));
+    forOwned(partitions, AssignedPartitions::resume);
   }
 
-  private static OwnedPartition owned(AssignedPartitions held, TopicPartition partition) {
-    OwnedPartition found = held.find(partition);
-    if (found == null) {
-      throw new IllegalArgumentException(
-          "partition "
-              + partition.getPartition()
-              + " of '"
-              + partition.getTopic()
-              + "' is not assigned to this consumer");
-    }
-    return found;
+  private void forOwned(
+      Collection<TopicPartition> partitions, BiConsumer<AssignedPartitions, OwnedPartition> step) {
+    membership.locked(
+        held -> {
+          for (TopicPartition partition : partitions) {
+            OwnedPartition owned = held.find(partition);
+            if (owned != null) {
+              step.accept(held, owned);
+            }
+          }
+        });
   }
 
   /**
-   * Waits up to 30 s for running handler calls, commits the processed records, and leaves the
+   * Waits up to 20 s for running handler calls, commits the processed records, and leaves the
    * group. The partitions are reassigned at once, unless the member id is stable. The last poll's
    * records are not committed: call {@link #commit} first if you have processed them.
+   *
+   * @throws AlmadiaException if an output has failed, and no call has thrown that yet. The consumer
+   *     is closed then too, and the next owner gets the uncommitted records
    */
   @Override
   public void close() {
-    membership.closing();
-    if (threads != null) {
-      threads.close(CLOSE_MAX);
+    try {
+      lifecycle.close();
+    } finally {
+      Reference.reachabilityFence(this);
     }
-    // A commit in onRevoke must not count the last poll, at which the application may have failed.
-    polled = null;
-    membership.close();
   }
 }

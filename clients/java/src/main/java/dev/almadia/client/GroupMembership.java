@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A broken stream is reopened with the same member id, indefinitely. Within the resume window
  * the member gets its partitions back and continues at the same positions. After the window it
- * loses them. The membership fails only on an error that is not retryable, or if no broker was ever
- * reached.
+ * loses them. The membership fails only on an error that is not retryable, so it also waits for
+ * brokers that are not up yet.
  */
 final class GroupMembership implements ConsumeConnection.Listener {
   private static final long TICK_MS = 50;
@@ -61,14 +61,16 @@ final class GroupMembership implements ConsumeConnection.Listener {
   private final ConsumeOpen opening;
   private final boolean hasRandomId;
   private final boolean isPolled;
-  private final @Nullable Consumer<TopicPartition> onRevoke;
+  private final OutputLedger output;
   private final long silenceNanos;
   private final ConsumerListener listener;
   private final CallbackQueue callbacks = new CallbackQueue();
   private final ConsumerLog log;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private final long beganNanos = System.nanoTime();
   private final Future<?> ticker;
+
+  /** Whether an onAssign or an onRevoke waits for a thread. Handlers read it between records. */
+  private volatile boolean isCallDue;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
@@ -76,6 +78,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
   // All below: under the lock.
   private final AssignedPartitions assignment;
   private final Heartbeats heartbeats;
+  private final UnreadWatch unread = new UnreadWatch();
   private @Nullable ConsumeConnection connection;
 
   /** The reads from leaders that belong to the current stream; null until it is accepted. */
@@ -101,21 +104,28 @@ final class GroupMembership implements ConsumeConnection.Listener {
   /** When the last stream broke, while partitions of it may come back; System.nanoTime. */
   private @Nullable Long awaySinceNanos;
 
-  GroupMembership(ConsumerContext context) {
+  /** The options replace those of the context, which it does not keep. */
+  GroupMembership(ConsumerContext context, ConsumerOptions options) {
     this.brokers = context.brokers();
     this.leaders = context.leaders();
-    this.options = context.options();
+    this.options = options;
     this.timer = context.timer();
     this.timeout = context.timeout();
     this.opening = context.opening();
-    this.hasRandomId = !context.options().hasStableId();
+    this.hasRandomId = !options.hasStableId();
     this.isPolled = context.isPolled();
-    this.onRevoke = context.options().onRevoke();
+    this.output = context.output();
     this.silenceNanos =
         TimeUnit.MILLISECONDS.toNanos((long) SILENT_INTERVALS * opening.getProgressIntervalMs());
-    this.listener = context.options().listener();
+    this.listener = options.listener();
     this.log = new ConsumerLog(opening.getGroup(), brokers.clock());
-    this.assignment = new AssignedPartitions(context, callbacks, log);
+    this.assignment =
+        new AssignedPartitions(
+            context,
+            options,
+            callbacks,
+            log,
+            step -> timer.execute(() -> locked(held -> step.run())));
     this.heartbeats =
         new Heartbeats(assignment::failed, failed -> callbacks.add(() -> log.stillStopped(failed)));
     this.ticker = Timers.repeat(timer, this::tick, TICK_MS);
@@ -126,7 +136,6 @@ final class GroupMembership implements ConsumeConnection.Listener {
     locked(
         held -> {
           callbacks.add(() -> listener.opened(consumer));
-          var unused = ended.whenComplete((done, why) -> listener.closed(consumer));
           connect();
         });
   }
@@ -146,19 +155,46 @@ final class GroupMembership implements ConsumeConnection.Listener {
     return ended;
   }
 
+  ConsumerLog log() {
+    return log;
+  }
+
+  /** Whether a handler should end its turn, so that an onAssign or an onRevoke can run. */
+  boolean isCallDue() {
+    return isCallDue;
+  }
+
+  /** Notes that the records below an offset have queued all their output. It needs no lock. */
+  void markOutput(OwnedPartition partition, long offset) {
+    partition.marked = new OwnedPartition.Marked(offset, output.mark());
+  }
+
   /** Runs a step under the lock, then wakes waiting threads. */
   void locked(Consumer<AssignedPartitions> step) {
+    boolean unused =
+        changed(
+            held -> {
+              step.accept(held);
+              return true;
+            });
+  }
+
+  /** Like {@link #locked}, for a step with a result. */
+  <T> T changed(Function<AssignedPartitions, T> step) {
+    T result;
     lock.lock();
     try {
-      step.accept(assignment);
+      result = step.apply(assignment);
       if (direct != null && !isClosing) {
         direct.pump();
       }
+      isCallDue = assignment.isCallDue();
       changed.signalAll();
     } finally {
       lock.unlock();
     }
     callbacks.run();
+    return result;
   }
 
   /** Runs a query under the lock. */
@@ -173,34 +209,37 @@ final class GroupMembership implements ConsumeConnection.Listener {
 
   /**
    * Takes records of a partition that nobody works on; {@link AssignedPartitions#finish} follows.
-   * Blocks until there are some, and runs the application's onRevoke meanwhile.
+   * Blocks until there are some, and runs the application's onAssign and onRevoke meanwhile.
    *
-   * @return null if the time is over, or the consumer is being closed
-   * @throws AlmadiaException if the consumer has ended, or a partition has stopped and it is polled
+   * @return null if the time is over, or the consumer is closed
+   * @throws AlmadiaException if the consumer has failed. If it is polled, also after a partition
+   *     has stopped or an output has failed
    * @throws InterruptedException if the thread was interrupted
    */
   OwnedPartition.@Nullable Chunk take(int recordsMax, Duration atMost) throws InterruptedException {
     long leftNanos = atMost.toNanos();
     while (true) {
-      OwnedPartition partition;
-      OpaqueConsumeRecords message = null;
+      PartitionCallbacks.Call call;
       Reading reading = null;
       lock.lock();
       try {
         while (true) {
-          checkNotEnded();
+          unread.read();
           if (isClosing) {
             return null;
           }
-          partition = assignment.nextRevocation();
-          if (partition != null) {
+          checkNotEnded();
+          assignment.raiseFailure();
+          call = assignment.nextCall();
+          if (call != null) {
+            isCallDue = assignment.isCallDue();
             break;
           }
-          partition = assignment.nextReady();
-          if (partition != null) {
-            message = partition.begin();
+          OwnedPartition ready = assignment.nextReady();
+          if (ready != null) {
             reading =
-                new Reading(partition.givenOffset(), partition.sessionId(), partition.round());
+                new Reading(
+                    ready, ready.begin(), ready.givenOffset(), ready.assignment(), ready.round());
             break;
           }
           if (leftNanos <= 0) {
@@ -211,11 +250,10 @@ final class GroupMembership implements ConsumeConnection.Listener {
       } finally {
         lock.unlock();
       }
-      if (reading == null) {
-        runOnRevoke(partition);
-        continue;
+      if (call != null) {
+        run(call);
       }
-      OwnedPartition.Chunk chunk = open(partition, message, reading, recordsMax);
+      OwnedPartition.Chunk chunk = reading == null ? null : open(reading, recordsMax);
       if (chunk != null) {
         return chunk;
       }
@@ -223,36 +261,41 @@ final class GroupMembership implements ConsumeConnection.Listener {
   }
 
   /** A poll throws the callback's exception. A handler's thread has no caller, and logs it. */
-  private void runOnRevoke(OwnedPartition partition) {
-    Runnable callback = () -> Objects.requireNonNull(onRevoke).accept(partition.source);
+  private void run(PartitionCallbacks.Call call) {
+    TopicPartition source = call.partition().source;
     try {
+      Objects.requireNonNull(call.isRevocation() ? options.onRevoke() : options.onAssign())
+          .accept(source);
+    } catch (RuntimeException | Error e) {
+      locked(held -> held.callEnded(call, e));
       if (isPolled) {
-        callback.run();
-      } else {
-        CallbackQueue.guarded(callback);
+        throw e;
       }
-    } finally {
-      locked(held -> held.onRevokeEnded(partition));
+      log.callbackFailed(call.isRevocation() ? "onRevoke" : "onAssign", source, e);
+      return;
     }
+    locked(held -> held.callEnded(call, null));
   }
 
   private void checkNotEnded() {
-    AlmadiaException why = failure != null ? failure : assignment.nextFailure();
-    if (why != null) {
-      // With the caller's own stack trace.
-      throw why.withOutcome(why.outcome());
+    if (failure != null) {
+      // The copy has the caller's own stack trace.
+      throw failure.withOutcome(failure.outcome());
     }
   }
 
   /** How a partition was when its message was taken out. */
-  private record Reading(long fromOffset, long assignment, int round) {}
-
-  /** Null if there is nothing in it, or the partition is not wanted any more. */
-  private OwnedPartition.@Nullable Chunk open(
+  private record Reading(
       OwnedPartition partition,
       @Nullable OpaqueConsumeRecords message,
-      Reading reading,
-      int recordsMax) {
+      long fromOffset,
+      long assignment,
+      int round) {}
+
+  /** Null if there is nothing in it, or the partition is not wanted any more. */
+  private OwnedPartition.@Nullable Chunk open(Reading reading, int recordsMax) {
+    OwnedPartition partition = reading.partition();
+    OpaqueConsumeRecords message = reading.message();
     long fromOffset = reading.fromOffset();
     List<ConsumedRecord> records = List.of();
     AlmadiaException damage = null;
@@ -294,7 +337,12 @@ final class GroupMembership implements ConsumeConnection.Listener {
    * @throws AlmadiaException if the consumer has ended, or DEADLINE_EXCEEDED if it took too long
    */
   void await(Predicate<AssignedPartitions> isSo, String operation) {
-    long leftNanos = timeout.toNanos();
+    await(isSo, operation, timeout);
+  }
+
+  /** Like {@link #await(Predicate, String)}, with another timeout than the client's. */
+  void await(Predicate<AssignedPartitions> isSo, String operation, Duration atMost) {
+    long leftNanos = atMost.toNanos();
     lock.lock();
     try {
       while (!isSo.test(assignment)) {
@@ -302,7 +350,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
         if (leftNanos <= 0) {
           throw AlmadiaException.local(
               Status.Code.DEADLINE_EXCEEDED,
-              "no answer within " + timeout.toMillis() + " ms",
+              "no answer within " + atMost.toMillis() + " ms",
               Outcome.UNKNOWN,
               operation,
               "");
@@ -318,19 +366,6 @@ final class GroupMembership implements ConsumeConnection.Listener {
     }
   }
 
-  /** Gives a record that the handler failed with out again, after a pause. */
-  void retryLater(OwnedPartition partition, ConsumedRecord record, Throwable thrown, long pauseMs) {
-    int tries = partition.tries;
-    locked(
-        held -> {
-          held.wait(partition);
-          held.finish(partition, record.offset());
-          callbacks.add(() -> log.retried(record, thrown));
-          callbacks.add(() -> listener.retried(record, tries, thrown));
-        });
-    boolean unused = later(() -> locked(held -> held.retry(partition)), pauseMs);
-  }
-
   /** Gives no more records out. */
   void closing() {
     locked(held -> isClosing = true);
@@ -339,15 +374,20 @@ final class GroupMembership implements ConsumeConnection.Listener {
   /**
    * Runs onRevoke for each partition, commits what is processed, and ends. Only a member with a
    * random id leaves the group: one with a stable id is expected back within its resume window.
+   *
+   * @throws AlmadiaException if an output has failed, and the application has not been told
    */
   void close() {
     try {
+      List<TopicPartition> revoked = asked(AssignedPartitions::takeRevocations);
+      Consumer<TopicPartition> onRevoke = options.onRevoke();
       if (onRevoke != null) {
-        asked(AssignedPartitions::takeRevocations).forEach(onRevoke);
+        revoked.forEach(onRevoke);
       }
     } finally {
       leave();
     }
+    locked(AssignedPartitions::raiseOutputFailure);
   }
 
   private void leave() {
@@ -359,6 +399,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
       long leftNanos = timeout.toNanos();
       while (isJoined && assignment.flush() && leftNanos > 0) {
         leftNanos = changed.awaitNanos(leftNanos);
+      }
+      if (assignment.isBehind()) {
+        callbacks.add(log::closedUncommitted);
       }
       if (connection != null && hasRandomId) {
         connection.leave();
@@ -442,6 +485,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
           }
           held.tick(System.nanoTime());
           heartbeats.tick(System.nanoTime(), isJoined ? connection : null);
+          if (isPolled && unread.isSuspect(System.nanoTime(), held.hasRecords())) {
+            callbacks.add(System::gc);
+          }
         });
   }
 
@@ -470,12 +516,11 @@ final class GroupMembership implements ConsumeConnection.Listener {
     boolean isReplacedByItself = hasRandomId && REPLACED.equals(why.metadata().get("cause"));
     boolean mayRejoin = isExpired || isReplacedByItself;
     boolean mayAskNext = why.isStranger() && failuresInRow < brokers.count();
-    boolean isTooLate = !wasJoined && System.nanoTime() - beganNanos > timeout.toNanos();
-    if (isTooLate || !(why.isTransient() || mayRejoin || mayAskNext || isRefusedCommit)) {
+    if (!(why.isTransient() || mayRejoin || mayAskNext || isRefusedCommit)) {
       end(why);
       return;
     }
-    if (failuresInRow >= FAILURES_LOGGED) {
+    if (failuresInRow >= (wasJoined ? FAILURES_LOGGED : brokers.count())) {
       callbacks.add(() -> log.disconnected(why));
     }
     brokers.failed(from.target());
@@ -523,6 +568,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
         assignment.connected(from, message.getOpened());
         direct = readsOf(from);
         callbacks.add(log::connected);
+        callbacks.add(() -> listener.joined(opening.getGroup()));
         callbacks.add(() -> message.getOpened().getMissingTopicsList().forEach(log::waitsFor));
       }
       case ASSIGNED -> assignment.assigned(message.getAssigned());

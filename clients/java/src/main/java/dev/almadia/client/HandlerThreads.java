@@ -3,29 +3,44 @@ package dev.almadia.client;
 
 import dev.almadia.client.OwnedPartition.Chunk;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads that run a consumer's handler. Each takes a partition, processes its available
- * records, and moves to the next. Any thread may start or close it.
+ * The threads that run a consumer's handler. Each takes a partition, processes its records for one
+ * turn, and moves to the next. Any thread may start or close it.
  */
 final class HandlerThreads {
   private static final Duration TAKE = Duration.ofSeconds(1);
-  private static final long PAUSE_MS_MIN = 100;
-  private static final long PAUSE_MS_MAX = 30_000;
-  private static final int DOUBLINGS_MAX = 10;
+
+  /** A turn begins no further record after this time. */
+  private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** Each mark costs the ledger an object, so quick records share one. */
+  private static final long MARK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final GroupMembership membership;
+  private final CommitCalls commits;
   private final ConsumerOptions options;
   private final RecordHandler handler;
-  private final List<Thread> threads = new ArrayList<>();
+  private final List<Thread> threads = new CopyOnWriteArrayList<>();
   private volatile boolean isClosing;
 
-  HandlerThreads(GroupMembership membership, ConsumerOptions options, RecordHandler handler) {
+  /** When a close interrupts the handlers; System.nanoTime. */
+  private volatile long cancelNanos;
+
+  /** Whether it has done so. A record whose handler returns later is not processed. */
+  private volatile boolean isCancelled;
+
+  HandlerThreads(
+      GroupMembership membership,
+      CommitCalls commits,
+      ConsumerOptions options,
+      RecordHandler handler) {
     this.membership = membership;
+    this.commits = commits;
     this.options = options;
     this.handler = handler;
   }
@@ -39,37 +54,48 @@ final class HandlerThreads {
     threads.forEach(Thread::start);
   }
 
-  /** Waits until no handler works any more; interrupts those that take longer. */
-  void close(Duration atMost) {
-    isClosing = true;
-    long endNanos = System.nanoTime() + atMost.toNanos();
+  /** Whether the current thread is one of them. */
+  boolean isCurrent() {
+    return threads.contains(Thread.currentThread());
+  }
+
+  /** Begins no further record. The time limit counts from the first call. */
+  synchronized void beginClose(Duration atMost) {
+    if (!isClosing) {
+      cancelNanos = System.nanoTime() + atMost.toNanos();
+      isClosing = true;
+    }
+  }
+
+  /** Waits until no handler works any more, and cancels those that outlast the time limit. */
+  void awaitEnd() {
     try {
       for (Thread thread : threads) {
         if (thread != Thread.currentThread()) {
-          long leftNanos = endNanos - System.nanoTime();
-          thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(leftNanos)));
+          thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(cancelNanos - System.nanoTime())));
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    isCancelled = true;
     threads.stream()
         .filter(thread -> thread.isAlive() && thread != Thread.currentThread())
         .forEach(Thread::interrupt);
   }
 
   private void run() {
-    try {
-      while (!isClosing) {
+    while (!isClosing) {
+      try {
         Chunk chunk = membership.take(Integer.MAX_VALUE, TAKE);
         if (chunk != null) {
           work(chunk);
         }
+      } catch (AlmadiaException e) {
+        return; // The consumer has ended, which its future tells.
+      } catch (InterruptedException e) {
+        // Only a close ends the thread. Otherwise its partitions would wait unnoticed.
       }
-    } catch (AlmadiaException e) {
-      // The consumer has ended, which its future tells.
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 
@@ -77,30 +103,45 @@ final class HandlerThreads {
     OwnedPartition partition = chunk.partition();
     List<ConsumedRecord> records = chunk.records();
     long beganNanos = System.nanoTime();
+    long markedNanos = beganNanos - MARK_NANOS;
     int done = 0;
     Throwable failure = null;
-    while (failure == null && done < records.size() && partition.isWanted() && !isClosing) {
+    partition.workedOffset = chunk.offsetAfter(0);
+    commits.beginTurn(partition);
+    while (done < records.size() && partition.isWanted() && !isClosing) {
       ConsumedRecord record = records.get(done);
       partition.handedOffset = Math.max(partition.handedOffset, record.offset() + 1);
       failure = handle(record);
-      if (failure == null) {
-        partition.tries = 0;
-        partition.workedOffset = record.offset() + 1;
-        done++;
+      if (failure != null || isCancelled) {
+        break;
+      }
+      long nextOffset = chunk.offsetAfter(++done);
+      long nowNanos = System.nanoTime();
+      if (nowNanos - markedNanos >= MARK_NANOS || done == records.size()) {
+        markedNanos = nowNanos;
+        membership.markOutput(partition, nextOffset);
+      }
+      partition.workedOffset = nextOffset;
+      if (nowNanos - beganNanos >= TURN_NANOS || membership.isCallDue()) {
+        break;
       }
     }
-    long nextOffset = chunk.offsetAfter(done);
-    if (failure == null || isClosing) {
-      membership.locked(held -> held.finish(partition, nextOffset));
-    } else {
-      failed(partition, records.get(done), failure);
-    }
-    int processed = done;
-    CallbackQueue.guarded(
-        () ->
-            options
-                .listener()
-                .processed(partition.source, processed, System.nanoTime() - beganNanos));
+    commits.endTurn();
+    endTurn(chunk, done, failure, beganNanos);
+  }
+
+  private void endTurn(Chunk chunk, int done, @Nullable Throwable failure, long beganNanos) {
+    OwnedPartition partition = chunk.partition();
+    membership.locked(
+        held -> {
+          if (failure != null && !isClosing) {
+            held.handlerFailed(partition, chunk.records().get(done), failure);
+          }
+          partition.putBack(chunk, done);
+          held.finish(partition, chunk.offsetAfter(done));
+        });
+    long nanos = System.nanoTime() - beganNanos;
+    CallbackQueue.guarded(() -> options.listener().processed(partition.source, done, nanos));
   }
 
   /**
@@ -111,25 +152,8 @@ final class HandlerThreads {
     try {
       handler.handle(record);
       return null;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return e;
     } catch (Throwable e) {
       return e;
     }
-  }
-
-  private void failed(OwnedPartition partition, ConsumedRecord record, Throwable failure) {
-    if (!options.retry()) {
-      membership.locked(
-          held -> {
-            held.stop(partition, record.offset(), failure);
-            held.finish(partition, record.offset());
-          });
-      return;
-    }
-    int tries = ++partition.tries;
-    long pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN << Math.min(tries - 1, DOUBLINGS_MAX));
-    membership.retryLater(partition, record, failure, pauseMs);
   }
 }

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the broker that a consumer's process lives, and whether a failure has stopped a partition.
- * The log is reminded of such partitions too. Under the membership's lock.
+ * Tells the broker that a consumer's process lives, and whether a failure holds up a partition. The
+ * log is reminded of such partitions too. Under the membership's lock.
  */
 final class Heartbeats {
   /** The longest interval. A shorter session timeout still gets three heartbeats. */

@@ -56,21 +56,17 @@ final class MemberCommits {
     this.pauseNanos = options.isManual() ? MANUAL_PAUSE_NANOS : options.commitInterval().toNanos();
   }
 
-  /** Sends the periodic commit. */
-  void tick(ConsumeConnection stream, Iterable<OwnedPartition> partitions, long now) {
-    if (now - committedNanos >= pauseNanos) {
-      committedNanos = now;
-      boolean unused = maybeSend(stream, partitions);
-    }
+  /** Whether it is time for the periodic commit. It says so once in each interval. */
+  boolean isPeriodOver(long now) {
+    boolean isOver = now - committedNanos >= pauseNanos;
+    committedNanos = isOver ? now : committedNanos;
+    return isOver;
   }
 
   /** Sends the offsets that are due. */
   boolean maybeSend(@Nullable ConsumeConnection stream, Iterable<OwnedPartition> partitions) {
     ConsumeCommit.Builder commit = ConsumeCommit.newBuilder();
     for (OwnedPartition partition : partitions) {
-      if (!options.isManual()) {
-        partition.mark.want(partition.committable(partition.workedOffset));
-      }
       if (partition.mark.isDue(partition.reachOffset())
           && partition.from == stream
           && !options.isAtMostOnce()

@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * clock or thread. Under the membership's lock, except for {@link #isWanted} and {@link #read}.
  *
  * <pre>
- *   committed  &lt;=  processed  &lt;=  given  &lt;=  received
- *                  |- in progress -|- buffered -|
+ *   committed  &lt;=  safe  &lt;=  worked  &lt;=  given  &lt;=  received
+ *                           |- in hand -|- buffered -|
  * </pre>
  *
  * <p>After a pause or a handler failure the buffered records are dropped, because they would take
@@ -40,6 +41,11 @@ final class OwnedPartition {
     }
   }
 
+  /** The records below the offset have queued all their output before the ledger's mark. */
+  record Marked(long offset, long outputMark) {}
+
+  private static final AtomicLong ASSIGNMENTS = new AtomicLong();
+
   final TopicPartition source;
 
   /** The requested and the confirmed commit offset. */
@@ -60,27 +66,42 @@ final class OwnedPartition {
   /** Whether it was released and awaits the broker's confirmation. */
   boolean isReleased;
 
-  /** Consecutive handler failures on the same record. Used by the processing thread. */
-  int tries;
+  /** The failures of its handler or its onAssign. */
+  final Backoff handlerFailures = new Backoff();
 
-  /** The processing thread's progress (exclusive), which it writes without the lock. */
+  /** The failures of output that have sent it back to its safe offset. */
+  final Backoff outputFailures = new Backoff();
+
+  /**
+   * First offset that is not processed. While a handler runs, that is the offset of its record. The
+   * processing thread writes it without the lock.
+   */
   volatile long workedOffset;
+
+  /** A recent workedOffset with its mark; null if there is none. It is written likewise. */
+  volatile @Nullable Marked marked;
 
   /** The end of the records that the application has got, also those that have failed. */
   volatile long handedOffset;
 
-  /** Whether a failure has stopped it until the application resumes it or seeks. */
+  /** Whether a failure has stopped it, for a back-off or until the application resumes it. */
   boolean hasFailed;
 
-  /** Whether the application's onRevoke must return before the partition is released. */
-  boolean awaitsOnRevoke;
+  /** Whether it has gone back after a failed output, and the program may not have noticed yet. */
+  boolean isRewinding;
+
+  /** Whether the application's onRevoke was called for it, or is about to be. */
+  boolean hasOnRevoke;
+
+  private final long firstAssignment = ASSIGNMENTS.incrementAndGet();
+
+  /** Goes into its records. It changes when a failed output takes them back. */
+  private long assignment = firstAssignment;
 
   /** Id of the current partition session. It changes with each new stream. */
   private long sessionId;
 
   private final Deque<Message> queue = new ArrayDeque<>();
-  private final TombstoneWatch tombstones = new TombstoneWatch();
-  private boolean missedDeletes;
 
   /** The charged bytes of the queue and of the current message. */
   private long bufferedBytes;
@@ -92,9 +113,6 @@ final class OwnedPartition {
 
   /** Next offset to deliver to the application. */
   private long givenOffset;
-
-  /** First offset that is not processed; at most givenOffset. */
-  private long processedOffset;
 
   /** Offset after the last delivered record. With a filter it may be far below givenOffset. */
   private long givenEnd;
@@ -114,6 +132,12 @@ final class OwnedPartition {
 
   /** Target of the application's pending seek; null if none. */
   private @Nullable Position sought;
+
+  /** Whether the seek may be sent while records are in hand, because a commit needs its offset. */
+  private boolean needsTarget;
+
+  /** Whether the broker has answered that early seek, and {@code sought} holds its offset. */
+  private boolean hasTarget;
 
   /** Whether the broker's send position differs from givenOffset, so a seek is needed. */
   private boolean gap;
@@ -139,7 +163,6 @@ final class OwnedPartition {
     this.sessionId = sessionId;
     this.mark = new CommitState(startOffset);
     this.givenOffset = startOffset;
-    this.processedOffset = startOffset;
     this.givenEnd = startOffset;
     this.workedOffset = startOffset;
     this.reachOffset = startOffset;
@@ -147,6 +170,28 @@ final class OwnedPartition {
 
   long sessionId() {
     return sessionId;
+  }
+
+  long assignment() {
+    return assignment;
+  }
+
+  /** Whether a record of its partition came from this assignment, and not from an earlier one. */
+  boolean hasDelivered(ConsumedRecord record) {
+    return record.assignment() >= firstAssignment && record.assignment() <= assignment;
+  }
+
+  /** Whether it is stopped, or has yet to get past a failure that is being retried. */
+  boolean isFailing() {
+    return hasFailed
+        || handlerFailures.holds(workedOffset)
+        || outputFailures.holds(mark.safeOffset());
+  }
+
+  /** The application has dealt with its failures. */
+  void forgetFailures() {
+    handlerFailures.reset();
+    outputFailures.reset();
   }
 
   /** Whether the processing thread should continue with the next record. Any thread. */
@@ -189,9 +234,51 @@ final class OwnedPartition {
     return sought == null || sought.hasLatest() ? offset : Math.min(offset, sought.getOffset());
   }
 
+  /** Where reading goes on once the records in hand, which end at an offset, are processed. */
+  long positionAfter(long endOffset) {
+    return sought != null && hasTarget ? sought.getOffset() : committable(endOffset);
+  }
+
+  /** Asks for the offset of a pending seek, unless it is known to lie before that end. */
+  void findSeekTarget(long endOffset) {
+    needsTarget =
+        sought != null && !hasTarget && !(sought.hasOffset() && sought.getOffset() <= endOffset);
+  }
+
+  /** Whether the broker is about to tell where a seek of the application leads. */
+  boolean awaitsSeekTarget() {
+    return sought != null && !stopped && !revoking && (!busy || needsTarget);
+  }
+
+  /** Whether it has work or a forward seek whose output may not be stored. */
+  boolean hasUnsafeWork() {
+    long endOffset =
+        sought == null ? workedOffset : Math.max(workedOffset, committable(Long.MAX_VALUE));
+    return !isReleased && (busy || endOffset > mark.safeOffset());
+  }
+
+  /** Takes back the work beyond the safe offset, and returns the position to seek to. */
+  Position rewind() {
+    assignment = ASSIGNMENTS.incrementAndGet();
+    long offset = Math.min(mark.safeOffset(), workedOffset);
+    return at(sought != null && sought.hasOffset() ? committable(offset) : offset);
+  }
+
+  /** Whether a seek would skip work that was taken back without the program's knowledge. */
+  boolean wouldCancelRewind(Position position) {
+    long offset = sought == null ? givenOffset : sought.getOffset();
+    boolean goesFurtherBack =
+        position.hasEarliest() || (position.hasOffset() && position.getOffset() <= offset);
+    return isRewinding && !goesFurtherBack;
+  }
+
+  private static Position at(long offset) {
+    return Position.newBuilder().setOffset(offset).build();
+  }
+
   /** Whether all records that were processed are committed. */
   boolean isCommitted() {
-    return mark.isCommitted(committable(Math.min(processedOffset, givenEnd)));
+    return mark.isCommitted(committable(Math.min(workedOffset, givenEnd)));
   }
 
   /** At most once: the first offset that the next owner may get. */
@@ -201,7 +288,7 @@ final class OwnedPartition {
 
   /** Records that are readable and not processed, as far as known. */
   long lagRecords() {
-    return Math.max(0, highWatermark - processedOffset);
+    return Math.max(0, highWatermark - workedOffset);
   }
 
   void sawEnd(long readableEnd) {
@@ -210,21 +297,6 @@ final class OwnedPartition {
 
   private void changed() {
     wanted = !isHeld() && !revoking && !gap && sought == null;
-  }
-
-  /** True for the first message before which a needed tombstone may be gone. Call before add. */
-  boolean firstMissesDeletes(OpaqueConsumeRecords records) {
-    Message last = queue.isEmpty() ? current : queue.getLast();
-    boolean isMissed =
-        wanted
-            && tombstones.hasMissed(
-                last == null ? givenOffset : last.records().getNextOffset(),
-                records.getLogStartOffset(),
-                records.getCompactedBefore(),
-                records.getDeletesRemovedBefore());
-    boolean isFirst = isMissed && !missedDeletes;
-    missedDeletes |= isMissed;
-    return isFirst;
   }
 
   /** Takes a message of the broker; returns the credit that is free at once. */
@@ -244,7 +316,6 @@ final class OwnedPartition {
   void passed(long nextOffset) {
     if (wanted && !busy && current == null && queue.isEmpty() && nextOffset > givenOffset) {
       givenOffset = nextOffset;
-      processedOffset = nextOffset;
       workedOffset = nextOffset;
       reachOffset = Math.max(reachOffset, nextOffset);
     }
@@ -314,6 +385,16 @@ final class OwnedPartition {
   }
 
   /**
+   * Keeps the records of a chunk that were not handled for the next turn, unless it was dropped.
+   */
+  void putBack(Chunk chunk, int handledCount) {
+    if (current != null && handledCount < chunk.records().size()) {
+      rest = chunk.records().subList(handledCount, chunk.records().size());
+      givenOffset = chunk.offsetAfter(handledCount);
+    }
+  }
+
+  /**
    * Nobody works on it any more.
    *
    * @param nextOffset the first record that was given out and not processed
@@ -322,7 +403,7 @@ final class OwnedPartition {
    */
   long finish(long nextOffset, @Nullable ConsumeConnection stream) {
     busy = false;
-    processedOffset = nextOffset;
+    workedOffset = nextOffset;
     boolean isShort = nextOffset < givenOffset;
     givenOffset = nextOffset;
     if (isShort) {
@@ -405,42 +486,51 @@ final class OwnedPartition {
   /** Goes on elsewhere, as soon as nobody works on it. Returns the credit that is free. */
   long seek(Position position, @Nullable ConsumeConnection stream) {
     sought = position;
-    missedDeletes = false;
+    needsTarget = false;
+    hasTarget = false;
     retry();
     return drop(stream);
   }
 
   /** The seek to be sent now; null if there is none. One is answered before the next one goes. */
   @Nullable Position nextSeek() {
-    if (seeking || stopped || revoking || !gap || (sought != null && busy)) {
+    if (seeking || stopped || revoking || !gap || (sought != null && busy && !needsTarget)) {
       return null;
     }
     seeking = true;
     overtaken = false;
-    return sought != null ? sought : Position.newBuilder().setOffset(givenOffset).build();
+    return sought != null ? sought : at(givenOffset);
   }
 
-  /** The broker has answered a seek; true if the partition is there. */
-  boolean seeked(long offset) {
+  /** The broker has answered a seek. */
+  void seeked(long offset) {
     boolean isThere = seeking && !overtaken;
     seeking = false;
     reachOffset = Math.max(reachOffset, offset);
-    if (isThere) {
-      if (sought != null) {
-        workedOffset = Math.min(workedOffset, offset);
-      }
-      sought = null;
-      gap = false;
-      stopped &= !stuck;
-      hasFailed &= stopped;
-      stuck = false;
-      if (!busy) {
-        givenOffset = offset;
-        processedOffset = offset;
-      }
-      changed();
+    if (!isThere) {
+      return;
     }
-    return isThere;
+    stopped &= !stuck;
+    hasFailed &= stopped;
+    stuck = false;
+    if (sought != null && busy) {
+      // The records in hand are not finished, so the seek is sent again after them.
+      sought = at(offset);
+      needsTarget = false;
+      hasTarget = true;
+      return;
+    }
+    if (sought != null) {
+      mark.sought(offset);
+      marked = null;
+    }
+    sought = null;
+    gap = false;
+    if (!busy) {
+      givenOffset = offset;
+      workedOffset = offset;
+    }
+    changed();
   }
 
   /** Whether an error of the broker is the answer to a seek that does not count any more. */
@@ -469,6 +559,7 @@ final class OwnedPartition {
     reachOffset = startOffset;
     owedBytes = 0;
     isReleased = false;
+    hasOnRevoke = false;
     revoking = false;
     gap = sought != null || givenOffset != startOffset;
     changed();

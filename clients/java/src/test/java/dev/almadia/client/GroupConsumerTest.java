@@ -343,24 +343,24 @@ class GroupConsumerTest {
   }
 
   @Test
-  void aCommitAfterASeekToTheEndCoversTheProcessedRecords() throws Exception {
+  void aCommitAfterASeekToTheEndCommitsTheEnd() throws Exception {
     start(1, 20);
     try (GroupConsumer consumer = client.consumer(options().withManualCommits())) {
-      int count = poll(consumer).size();
+      poll(consumer);
       consumer.seek(
           FakeGroup.at(0), Position.newBuilder().setLatest(Latest.getDefaultInstance()).build());
       consumer.commit();
-      assertThat(group.committed(0)).isEqualTo(count);
+      assertThat(group.committed(0)).isEqualTo(20);
     }
   }
 
   @Test
-  void aPartitionStopsWhereTheHandlerFailsAndOthersGoOn() throws Exception {
+  void withoutRetriesAPartitionStopsWhereTheHandlerFailsAndOthersGoOn() throws Exception {
     start(2, 50);
     Set<Long> poison = new HashSet<>(Set.of(20L));
     try (GroupConsumer consumer =
         client.consumer(
-            options(),
+            options().withRetry(false),
             record -> {
               if (record.partition() == 0 && poison.contains(record.offset())) {
                 throw new IOException("cannot process " + record.offset());
@@ -377,12 +377,12 @@ class GroupConsumerTest {
   }
 
   @Test
-  void aRecordIsTriedAgainUntilItIsProcessedIfSoWished() throws Exception {
+  void aRecordIsTriedAgainUntilItIsProcessed() throws Exception {
     start(1, 30);
     List<Long> tried = new CopyOnWriteArrayList<>();
     try (GroupConsumer consumer =
         client.consumer(
-            options().withRetry(true),
+            options(),
             record -> {
               tried.add(record.offset());
               if (record.offset() == 3 && tried.size() < 6) {
@@ -638,7 +638,7 @@ class GroupConsumerTest {
             throw new IOException("the database is away");
           }
         };
-    try (GroupConsumer consumer = client.consumer(options(), failsOnce)) {
+    try (GroupConsumer consumer = client.consumer(options().withRetry(false), failsOnce)) {
       await().until(() -> events.contains("stopped 0 at 0"));
       assertThat(consumer.stoppedPartitions()).containsExactly(FakeGroup.at(0));
       consumer.resume(consumer.stoppedPartitions());

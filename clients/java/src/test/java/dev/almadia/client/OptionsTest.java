@@ -50,8 +50,9 @@ class OptionsTest {
                 1,
                 1,
                 Duration.ofSeconds(2),
-                true,
+                false,
                 new ConsumerListener() {},
+                partition -> {},
                 partition -> {})),
         Arguments.of(
             WorkerOptions.of("mail", "jobs"),

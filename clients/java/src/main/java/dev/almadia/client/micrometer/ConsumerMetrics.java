@@ -9,8 +9,11 @@ import dev.almadia.v1.TopicPartition;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
@@ -41,7 +44,9 @@ public final class ConsumerMetrics implements ConsumerListener {
   }
 
   private Set<GroupConsumer> gauges(String group) {
-    Set<GroupConsumer> consumers = ConcurrentHashMap.newKeySet();
+    // The gauges must not keep a consumer in its group that the program has dropped.
+    Set<GroupConsumer> consumers =
+        Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
     gauge(
         ClientMetric.CONSUMER_PARTITIONS,
         group,
@@ -61,7 +66,8 @@ public final class ConsumerMetrics implements ConsumerListener {
       String group,
       Set<GroupConsumer> consumers,
       ToDoubleFunction<GroupConsumer> value) {
-    metric.gauge(registry, consumers, all -> all.stream().mapToDouble(value).sum(), group);
+    metric.gauge(
+        registry, consumers, all -> List.copyOf(all).stream().mapToDouble(value).sum(), group);
   }
 
   @Override
