@@ -98,7 +98,7 @@ public final class AlmadiaExtension
     return "http://" + settingsOf(brokerId).get("http-listen");
   }
 
-  /** A client that the extension closes. */
+  /** A client that the extension closes. A record that has failed unseen then fails the test. */
   public AlmadiaClient client() {
     return cluster().client;
   }
