@@ -2,6 +2,7 @@
 package dev.almadia.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.client.Acknowledged;
 import dev.almadia.client.AlmadiaException;
@@ -76,7 +77,8 @@ class LiveProducerTest {
           IntStream.range(0, 300)
               .mapToObj(n -> producer.send(n % 7 == 1 ? null : "k" + n, "v"))
               .toList();
-      assertThat(producer.flush(HANG)).isTrue();
+      assertThatThrownBy(() -> producer.flush(HANG))
+          .hasMessageStartingWith("43 records have failed");
 
       assertStoredOnceInOrder(
           IntStream.range(0, 300).filter(n -> n % 7 != 1).mapToObj(sent::get).toList());
@@ -100,7 +102,8 @@ class LiveProducerTest {
           IntStream.range(0, 100)
               .mapToObj(n -> producer.send("k" + n, n % 17 < 2 ? "bad" : "" + n))
               .toList();
-      assertThat(producer.flush(HANG)).isTrue();
+      assertThatThrownBy(() -> producer.flush(HANG))
+          .hasMessageStartingWith("12 records have failed");
 
       for (int n : IntStream.range(0, 100).filter(n -> n % 17 < 2).toArray()) {
         var failure = (AlmadiaException) sent.get(n).handle((stored, why) -> why).join();
