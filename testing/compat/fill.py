@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What data.py has a release store. A new feature that stores something gets a step here before its release."""
 
+import contextlib
 import time
+import zlib
 from typing import Any
 
 from cluster import demand, wait_until
@@ -28,6 +30,9 @@ TOPICS = {
 YEAR_2200_MS = 7_258_118_400_000
 # The leader trims the metadata's log when it has 1,000 entries.
 METADATA_COMMANDS = 1_050
+# A metadata backup compresses its groups from this many offsets on.
+PACKED_OFFSETS = 4_096
+ZLIB_HEADER = b"\x78\x9c"
 
 
 def write_large(api: JsonApi, numbers: range) -> None:
@@ -74,6 +79,43 @@ def fill_topic_settings(cluster: StoredCluster) -> None:
     cluster.cli("topics", "delete", "deleted", "--yes")
     cluster.cli("consume", "-g", "audit", "compressed", "-n", "77")
     cluster.cli("groups", "seek", "audit", "--shift", "-10", "--yes")
+
+
+def fill_topic_defaults(cluster: StoredCluster) -> None:
+    """Later topics take the cluster's defaults, and remember which of their settings did."""
+    api = cluster.api()
+    api.call("TopicService/UpdateTopicDefaults", updateMask="config.retentionTimeMs,kafkaConfigs",
+             defaults={"config": {"retentionTimeMs": -1}, "kafkaConfigs": {"segment.ms": "600000"}})
+    api.call("TopicService/CreateTopic", topic={"topic": "defaulted", "partitions": 1, "config": {"dedupWindowMs": 60_000}})
+
+
+def fill_deleted_producers(cluster: StoredCluster) -> None:
+    api, producers = cluster.api(), [{"producerId": "pruned"}]
+    produce(cluster, "named-producer", 5, "--idempotent", "pruned")
+    api.commit(api.stage("named-producer", [0], "noted", producerId="pruned"), note="page 1")
+    for answer in (api.call("ProducerService/DeleteProducers", topic="named-producer", producers=producers),
+                   api.call("TransactionService/DeleteTransactionalProducers", producers=producers)):
+        demand(answer.get("deletedIds") == ["pruned"], f"a producer is not deleted: {answer}")
+
+
+def fill_many_groups(cluster: StoredCluster) -> None:
+    """They have so many offsets that the metadata backup compresses them. One more group reads at most once."""
+    api = cluster.api()
+    cluster.cli("consume", "-g", "at-most-once", "trimmed", "--at-most-once", "-n", "10")
+    topics = {each["topic"]: each["partitions"] for each in api.call("TopicService/ListTopics")["topics"]
+              if not each["topic"].startswith("mirrored")}
+    for number in range(PACKED_OFFSETS // sum(topics.values()) + 1):
+        api.call("GroupService/ResetOffsets", group=f"packed-{number}", topics=[*topics], position={"latest": {}})
+    # A changed topic makes the leader write a backup.
+    configure(api, "defaulted", dedupWindowMs=120_000)
+
+    def has_packed_groups(catalog: bytes) -> bool:
+        with contextlib.suppress(zlib.error):
+            return b"packed-0" in zlib.decompressobj().decompress(ZLIB_HEADER + catalog.partition(ZLIB_HEADER)[2])
+        return False
+
+    wait_until(lambda: any(has_packed_groups(path.read_bytes()) for path in cluster.bucket.rglob("*.catalog")),
+               "a backup has compressed groups", 400)
 
 
 def fill_grown_topic(cluster: StoredCluster) -> None:
@@ -297,7 +339,8 @@ def fill(cluster: StoredCluster) -> dict[str, object]:
     if cluster.kind.has_mirror:
         fill_mirror(cluster)
     if len(cluster.ids) > 1:
-        for step in (fill_topic_settings, trim_metadata, fill_grown_topic, fill_kafka, fill_finished_transactions):
+        for step in (fill_topic_settings, fill_topic_defaults, trim_metadata, fill_grown_topic, fill_kafka, fill_finished_transactions,
+                     fill_deleted_producers, fill_many_groups):
             step(cluster)
     if cluster.kind.has_payload_files:
         # These make the store flush all the above into table files. The last ones are still in the journal at the kill.

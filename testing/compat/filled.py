@@ -100,6 +100,12 @@ def demand_mirror(seen: dict[str, Any]) -> None:
     demand(ids["beside-the-mirror"] > 100_000, f"the ids leave no gap for the mirror's source: {ids}")
 
 
+def demand_defaults(seen: dict[str, Any]) -> None:
+    topic = seen["topics"]["defaulted"]
+    demand_equal((topic["config"]["retentionTimeMs"], topic["labels"]), ("-1", {"kafka.segment.ms": "600000"}), "the defaults of a topic")
+    demand("retention.time" in topic["sources"]["cluster"], f"a topic does not know its sources: {topic['sources']}")
+
+
 def demand_filled(seen: dict[str, Any], kind: Kind) -> None:
     """The release has stored what fill.py intends. Without this, a later version could equal an archive that lacks a feature."""
     demand_segments(seen)
@@ -111,6 +117,7 @@ def demand_filled(seen: dict[str, Any], kind: Kind) -> None:
         demand_lost_batch(seen, "given-up")
         demand_lost_batch(seen, "repaired-tiered")
         demand_records(seen, "value", {"lost-tiered": ["before", "after"], "lost-empty": ["after"]})
+        demand_defaults(seen)
     if kind.has_mirror:
         demand_mirror(seen)
     if kind.secured:
@@ -142,6 +149,10 @@ def demand_cluster_restorable(other: StoredCluster, seen: dict[str, Any]) -> Non
     for name, group in seen["queue groups"].items():
         demand_equal(api.call("QueueService/GetQueueGroup", group=name)["group"]["config"], group["config"], f"the restored {name}")
     demand_equal([record["value"] for record in api.read("lost-tiered")], ["before"], "the partition that was restored twice")
+    if "defaulted" in seen["topics"]:
+        demand_equal(api.call("TopicService/GetTopicDefaults")["defaults"]["config"], seen["topic defaults"]["config"], "restored defaults")
+        [end] = (each["highWatermark"] for each in api.call("TopicService/ListPartitions", topic="tiered")["partitions"])
+        demand_equal([offset for source, offset in other.offsets("packed-0") if '"tiered"' in source], [end], "a compressed group")
     if repaired := seen["topics"].get("repaired-tiered"):
         demand_equal(api.read_with_losses("repaired-tiered"), (repaired["records"], repaired["losses"]), "the restored lost batch")
 

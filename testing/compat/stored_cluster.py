@@ -163,7 +163,7 @@ class StoredCluster(KafkaCluster):
         read, losses = api.read_with_losses(name)
         records = [record | {"value": shortened(record["value"])} if record.get("value") else record for record in read]
         return {"records": records, "losses": losses, "partitions": partitions,
-                "config": described["config"], "labels": described.get("labels", {}),
+                "config": described["config"], "labels": described.get("labels", {}), "sources": described.get("sources", {}),
                 "producers": api.call("ProducerService/ListProducers", topic=name).get("producers", [])}
 
     def read_by_kafka(self, topic: str, isolation: str = "read_committed") -> list[str]:
@@ -269,6 +269,8 @@ class StoredCluster(KafkaCluster):
             seen["notes"] = self.notes()
         if "given-up" in topics:
             seen["read by Kafka's client"] |= {topic: self.read_by_kafka(topic) for topic in ("given-up", "repaired", "repaired-tiered")}
+        if "defaulted" in topics:
+            seen["topic defaults"] = api.call("TopicService/GetTopicDefaults")["defaults"]
         if "ledger" in topics:
             begun = api.call("TransactionService/BeginTransaction", producerId="teller")
             seen["transactional producers"] = {"teller": {key: begun.get(key) for key in ("producerEpoch", "note")}}

@@ -7,6 +7,7 @@ import dev.almadia.internal.v1.AssignPartitions;
 import dev.almadia.internal.v1.CommitGroupOffsets;
 import dev.almadia.internal.v1.CopyOffsets;
 import dev.almadia.internal.v1.DropGroup;
+import dev.almadia.internal.v1.ExpireGroup;
 import dev.almadia.internal.v1.ForgetTopics;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
@@ -37,12 +38,16 @@ final class GroupCommands {
   /** Whether commands have the fields of the feature "owners". */
   private boolean hasOwners;
 
+  /** Whether commands have the fields of feature level 5. */
+  private boolean hasLevel5;
+
   private GroupCommands() {}
 
   static ReleasedLog mixed(int commands) {
     GroupCommands made = new GroupCommands();
     for (int i = 0; i < commands; i++) {
       made.hasOwners = i >= commands / 3;
+      made.hasLevel5 = i >= commands / 2;
       made.any();
     }
     return made.log.named("commands of a coordinator of all kinds");
@@ -87,6 +92,12 @@ final class GroupCommands {
           .setAdmitted(log.random.nextBoolean())
           .setEvicts(log.random.nextInt(9) == 0);
     }
+    if (hasLevel5) {
+      command.setRemembersTopics(command.hasJoin());
+      if (command.hasKafkaTransaction() && log.random.nextInt(9) == 0) {
+        command.addReplacedIds("app-" + log.random.nextInt(4));
+      }
+    }
     log.add(EntryKind.CONTROL, 0, command.setTimeMs(log.timeMs()).build().toByteArray());
   }
 
@@ -129,6 +140,7 @@ final class GroupCommands {
         .setOffset(log.random.nextInt(100))
         .setNote("n".repeat(log.oneOf(0, 3, 512, 513)))
         .setKeepsNote(log.random.nextBoolean())
+        .setGivesBack(hasLevel5 && log.random.nextInt(4) == 0)
         .build();
   }
 
@@ -142,7 +154,7 @@ final class GroupCommands {
     String id = member.getJoin().getMemberId();
     long epoch = member.getMemberEpoch() - (log.random.nextInt(9) == 0 ? 1 : 0);
     GroupCommand.Builder command = command(group);
-    switch (log.random.nextInt(53)) {
+    switch (log.random.nextInt(hasLevel5 ? 57 : 53)) {
       case 0, 1, 2 -> add(command.setJoin(join()));
       case 3, 4 ->
           add(command.setAway(MemberAway.newBuilder().setMemberId(id).setMemberEpoch(epoch)));
@@ -174,6 +186,8 @@ final class GroupCommands {
           add(command("consumers").setAssign(anyAssignment("consumers", record("consumers"))));
       case 41, 42, 43 -> add(command(log.oneOf(group, "kafka", "copied")).setCopy(copy(known)));
       case 44, 45 -> addCopiedNote(log.oneOf("import", "teller", "copied"));
+      case 53, 54, 55 -> addExpiry(log.oneOf(group, "copied", "kafka"));
+      case 56 -> add(transactions.deletion());
       default ->
           add(
               command.setCommit(
@@ -183,6 +197,14 @@ final class GroupCommands {
                       .setMetadataRevision(log.random.nextInt(9))
                       .addOffsets(anyOffset(known))
                       .addOffsets(anyOffset(known))));
+    }
+  }
+
+  /** The first step marks the group as idle, and the second deletes it. Some are late. */
+  private void addExpiry(String group) {
+    for (int steps = 1 + log.random.nextInt(2); steps > 0; steps--) {
+      long idleSinceMs = log.random.nextInt(5) == 0 ? 1 : record(group).getIdleSinceMs();
+      add(command(group).setExpire(ExpireGroup.newBuilder().setIdleSinceMs(idleSinceMs)));
     }
   }
 
@@ -241,7 +263,7 @@ final class GroupCommands {
         .setMemberId(log.oneOf("", "a", "b", "c", "d"))
         .setMemberName("name")
         .setBrokerId(log.random.nextInt(4))
-        .addTopics("t1")
+        .addTopics(log.oneOf("t1", "t1", "t2"))
         .setTopicGlob(log.oneOf("", "t*"))
         .setZone(log.oneOf("", "rack-1"))
         .setResumeWindowMs(log.random.nextInt(5_000))

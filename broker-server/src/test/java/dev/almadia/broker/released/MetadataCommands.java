@@ -14,6 +14,7 @@ import dev.almadia.internal.v1.DeleteTopic;
 import dev.almadia.internal.v1.EndOperation;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.InitCluster;
+import dev.almadia.internal.v1.KafkaListenerAddress;
 import dev.almadia.internal.v1.LoseReplicas;
 import dev.almadia.internal.v1.LostReplica;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -178,7 +179,15 @@ final class MetadataCommands {
         .setTls(hasTls)
         .setCertificateFingerprint(hasTls ? access.fingerprint() : "")
         .setKafkaEndpoint(featureLevel > 0 ? "host-" + id + ":9092" : "")
+        .addAllKafkaListeners(featureLevel > 0 && id > 3 ? kafkaListeners(id) : List.of())
         .setZone(id % 2 == 0 ? "" : "rack-" + id);
+  }
+
+  private static List<KafkaListenerAddress> kafkaListeners(int id) {
+    KafkaListenerAddress.Builder listener = KafkaListenerAddress.newBuilder();
+    return List.of(
+        listener.setName("outside").setEndpoint("host-" + id + ":9092").build(),
+        listener.setName("inside").setEndpoint("host-" + id + ":29092").build());
   }
 
   private int broker() {

@@ -37,13 +37,22 @@ final class MirrorCommands {
               .addTopics(log.oneOf("t*", "!orders"))
               .setWhole(log.random.nextBoolean())
               .setBytesPerSecond(log.oneOf(0L, 1L << 20));
-      default ->
-          command
-              .getSetTopicMirrorBuilder()
-              .addTopicsBuilder()
-              .setTopic(topic)
-              .setExpectedRevision(revision)
-              .setOrigin(origin(log, image));
+      default -> {
+        var change =
+            command
+                .getSetTopicMirrorBuilder()
+                .addTopicsBuilder()
+                .setTopic(topic)
+                .setExpectedRevision(revision)
+                .setOrigin(origin(log, image));
+        if (log.random.nextBoolean()) {
+          change
+              .getSettingsBuilder()
+              .putLabels("team", "mail")
+              .getConfigBuilder()
+              .setRetentionTimeMs(-1);
+        }
+      }
     }
     return command;
   }

@@ -18,7 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Batches, openings and evictions of producers of all kinds, some with record ids. */
+/** Batches, openings, evictions and deletions of producers of all kinds, some with record ids. */
 final class PartitionEntries {
   private final CommandLog log = new CommandLog(MetadataImage.FIRST_PARTITION_RAFT_GROUP);
   private final Map<String, Long> sequences = new HashMap<>();
@@ -95,7 +95,10 @@ final class PartitionEntries {
   /** An eviction also names producers that must stay. */
   private PartitionControl.Builder ofMemory(String producer) {
     PartitionControl.Builder control = PartitionControl.newBuilder();
-    if (log.random.nextBoolean()) {
+    int kind = log.random.nextInt(3);
+    if (kind == 0) {
+      control.getDeletionBuilder().addProducerIds(producer).addProducerIds("unknown");
+    } else if (kind == 1) {
       control
           .getOwnersBuilder()
           .setProducers(log.oneOf("key:billing", "cn:ann"))

@@ -81,13 +81,14 @@ final class ReleasedLogs {
             && state.getAccess().getPutPasswordsCount() > 0
             && state.getAccess().getPutAclsList().stream().anyMatch(Acl::getDeny)
             && state.getMirrorsList().stream().anyMatch(stored -> stored.getMirror().getWhole())
-            && state.hasCatalogs()) {
+            && state.hasCatalogs()
+            && state.hasTopicDefaults()) {
           return;
         }
       }
     }
     throw new IllegalStateException(
-        "the metadata does not start from a checkpoint with owned and mirrored queue groups, passwords, denies, whole mirrors and catalogs");
+        "the metadata does not start from a checkpoint with owned and mirrored queue groups, passwords, denies, whole mirrors, catalogs and defaults");
   }
 
   /** No client can see in which of these forms the directory holds its lost batches. */

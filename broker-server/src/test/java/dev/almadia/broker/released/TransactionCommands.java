@@ -53,6 +53,18 @@ final class TransactionCommands {
     return command.setCommitTransaction(commit);
   }
 
+  /** Deletes a producer, unless the command has an outdated epoch. */
+  GroupCommand.Builder deletion() {
+    String name = log.oneOf("import", "teller", "copied");
+    var known = table.producer(name);
+    GroupCommand.Builder command = GroupCommand.newBuilder();
+    command
+        .getDeleteProducersBuilder()
+        .addProducers(
+            known.toBuilder().setProducerId(name).setEpoch(known.getEpoch() - log.oneOf(0, 0, 1)));
+    return command;
+  }
+
   /** A new id, or one of the last ones. */
   private String id() {
     if (ids.isEmpty() || log.random.nextInt(4) > 0) {
