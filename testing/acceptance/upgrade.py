@@ -26,7 +26,7 @@ NEEDS_LEVEL: dict[int, tuple[str, dict[str, object]]] = {
     4: ("ClusterService/GiveUpBatches", {"topic": "absent", "validateOnly": True}),
 }
 # No unary call needs these levels. Each has a feature that GetServerInfo lists from then on.
-LISTED_AT_LEVEL = {5: "give-backs"}
+LISTED_AT_LEVEL = {5: "give-backs", 6: "isolated-jobs"}
 # Nothing is lost here, so these calls can only get past the check of the level.
 REFUSALS_AT_LEVEL = {"ClusterService/RestorePartition": "TOPIC_NOT_FOUND", "ClusterService/GiveUpBatches": "TOPIC_NOT_FOUND"}
 TRANSACTIONS_LEVEL = 1
