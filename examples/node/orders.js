@@ -6,7 +6,7 @@ async function main() {
   const producer = client.producer();
   for await (const line of require('node:readline').createInterface(process.stdin)) {
     const event = JSON.parse(line);
-    await producer.send(topic, JSON.stringify(event.value), { key: event.key });
+    await producer.sendBuffered(topic, JSON.stringify(event.value), { key: event.key });
   }
   await producer.close();
   for await (const record of await client.consumer('billing', topic, { idleTimeoutMs: 3000 }))

@@ -8,9 +8,8 @@ const [server, topic, ca, tokenFile] = process.argv.slice(2);
 const client = new Client(server, { ca, token: () => readFile(tokenFile, 'utf8') });
 
 async function main() {
-  const producer = client.producer();
-  const delivery = await producer.send(topic, 'node');
-  console.log(`node: logged in with a token and wrote offset ${(await delivery.result()).offset}`);
+  const { offset } = await client.send(topic, 'node');
+  console.log(`node: logged in with a token and wrote offset ${offset}`);
 }
 
 main().finally(() => client.close());

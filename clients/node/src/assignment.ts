@@ -3,7 +3,8 @@
 import { type AlmadiaError, ofFailure } from './errors';
 import * as pb from './generated/v1';
 import type { Log } from './log';
-import { type ReadRecord, recordsOf, type TopicPartition } from './records';
+import { Chunk, nameOf, Owned } from './owned';
+import { type ReadRecord, recordsOf } from './records';
 
 export const CREDIT_BYTES = 16n << 20n;
 // The part of it that one partition may take, so that its backlog holds up no other.
@@ -12,97 +13,10 @@ export const PARTITION_CREDIT_BYTES = 4n << 20n;
 const GRANT_BYTES = 512n << 10n;
 const COMMIT_OFFSETS_MAX = 5_000;
 const FAILURES_MAX = 100;
-
-export const nameOf = ({ topic, partition }: TopicPartition) => `${topic}/${partition}`;
-
-/** The records of one message that the program has not got yet. */
-export class Chunk {
-  isBegun = false;
-  isDropped = false;
-  private first?: ReadRecord;
-
-  constructor(
-    readonly owned: Owned,
-    private readonly records: Iterator<ReadRecord, undefined>,
-    readonly firstOffset: number,
-    readonly nextOffset: number,
-    /** The credit that it still holds. */
-    public chargedBytes = 0n,
-  ) {}
-
-  next(): ReadRecord | undefined {
-    const record = this.first ?? this.records.next().value;
-    this.first = undefined;
-    return record;
-  }
-
-  /** Returns the record that was taken last. */
-  putFirst(record: ReadRecord): void {
-    this.first = record;
-  }
-}
-
-/**
- * A partition from its assignment until the program has been told of its end.
- *
- * Its offsets are ordered: committed <= sent <= approved <= processed <= received. Only a seek back breaks that order.
- */
-export class Owned {
-  /** 0 while no stream has it. */
-  sessionId = 0n;
-  committed: number;
-  sent: number;
-  /** Without autoCommit: up to here the program has asked for a commit. */
-  approved: number;
-  processed: number;
-  received: number;
-  /** Work from here on does not count, until the first chunk after the seek begins. */
-  seekTarget = Infinity;
-  chunks: Chunk[] = [];
-  /** The chunk that the program works on. */
-  held?: Chunk;
-  /** Seeks without an answer. Until it is 0, the broker's messages are of an earlier position. */
-  seeks = 0;
-  /** All seeks of the program. A batch that was gathered before one is void. */
-  seekCount = 0;
-  owedBytes = 0n;
-  /** Why its last commit was refused for good. */
-  refusal?: AlmadiaError;
-  /** Whether onAssign has begun and ended, and whether onRevoke has begun. */
-  isTold = false;
-  isOpen = false;
-  isReleased = false;
-  isRevoking = false;
-  isGone = false;
-  isPaused = false;
-  isCaughtUp = false;
-
-  constructor(
-    readonly source: TopicPartition,
-    start: number,
-  ) {
-    this.committed = this.sent = this.approved = this.processed = this.received = start;
-  }
-
-  /** The offset up to which the program's work counts. */
-  get finished(): number {
-    return Math.min(this.processed, this.seekTarget);
-  }
-
-  /** Whether the program may get its records now. */
-  get isWanted(): boolean {
-    return this.isOpen && this.sessionId !== 0n && !(this.isPaused || this.isRevoking || this.isReleased);
-  }
-
-  /** Whether no commit can succeed any more. The broker may refuse one before it says that the partition is gone. */
-  get isLost(): boolean {
-    return this.isGone || this.refusal?.reason === 'COMMIT_STALE';
-  }
-
-  get allChunks(): Chunk[] {
-    return this.held ? [...this.chunks, this.held] : this.chunks;
-  }
-}
+const BACKOFF_MIN_MS = 100;
+const BACKOFF_MAX_MS = 30_000;
+// From this failure on, a partition gives up its buffer during a back-off, because the others need the credit.
+const MUTING_FAILURES = 4;
 
 /** It has no timer and no network. */
 export class Assignment {
@@ -115,6 +29,9 @@ export class Assignment {
   private readonly sessions = new Map<bigint, Owned>();
   /** The partitions that may have a chunk to give, in the order of their turns. */
   private readonly ready = new Set<Owned>();
+  private readonly backingOff = new Set<Owned>();
+  /** Revoked partitions whose last commit waits for the output. */
+  private readonly leaving = new Set<Owned>();
   private owedBytes = 0n;
   private hasPartitionCredit = false;
 
@@ -133,7 +50,8 @@ export class Assignment {
     if (committed) this.confirm(committed);
     if (records) this.add(owned, records);
     if (!owned) return;
-    if (seeked) owned.seeks--;
+    if (seeked) [owned.seeks, owned.reached] = [owned.seeks - 1, Math.max(owned.reached, Number(seeked.offset))];
+    if (progress) owned.end = Math.max(owned.end, Number(progress.highWatermark));
     if (revoking) {
       owned.isRevoking = true;
       this.changes.add(owned);
@@ -143,15 +61,18 @@ export class Assignment {
     if (revoked) this.lose([owned]);
     if (owned.seeks > 0) return;
     if (progress) owned.isCaughtUp = [pb.WaitReason.WAIT_REASON_CAUGHT_UP, pb.WaitReason.WAIT_REASON_PAUSED].includes(progress.reason);
-    if (dataLoss)
+    if (dataLoss?.deletesMissed)
+      this.log.warn(`compaction has removed tombstones of ${nameOf(owned.source)} unread, so keys that you hold may be deleted`);
+    else if (dataLoss)
       this.log.warn(`offsets ${dataLoss.fromOffset} to ${dataLoss.toOffset - 1n} of ${nameOf(owned.source)} were removed unread`);
+    if (partitionError) owned.isHalted = true;
     if (partitionError?.failure && this.failures.length < FAILURES_MAX) this.failures.push(ofFailure(partitionError.failure));
   }
 
   /** The stream has ended, and its credit with it. The buffered records wait until the next stream has their partition. */
   detach(): void {
     for (const owned of this.sessions.values()) {
-      Object.assign(owned, { sessionId: 0n, seeks: 0, owedBytes: 0n, isCaughtUp: false });
+      Object.assign(owned, { sessionId: 0n, seeks: 0, owedBytes: 0n, isCaughtUp: false, isHalted: false });
       this.dropUnbegun(owned);
       for (const chunk of owned.allChunks) chunk.chargedBytes = 0n;
     }
@@ -169,7 +90,7 @@ export class Assignment {
       this.owned.delete(nameOf(owned.source));
       [owned.isGone, owned.sessionId] = [true, 0n];
       this.dropChunks(owned);
-      this.ready.delete(owned);
+      for (const set of [this.ready, this.backingOff, this.leaving]) set.delete(owned);
       if (owned.isTold && !owned.isReleased) this.changes.add(owned);
       else this.changes.delete(owned);
     }
@@ -185,7 +106,8 @@ export class Assignment {
       this.ready.delete(owned);
       const chunk = owned.isWanted && !owned.held ? owned.chunks.shift() : undefined;
       if (!chunk) continue;
-      [owned.processed, owned.seekTarget, owned.held, chunk.isBegun] = [owned.finished, Infinity, chunk, true];
+      if (owned.seekTarget !== Infinity) owned.skipToTarget();
+      [owned.seekTarget, owned.isRewound, owned.held, chunk.isBegun] = [Infinity, false, chunk, true];
       return chunk;
     }
     return undefined;
@@ -211,49 +133,115 @@ export class Assignment {
   }
 
   seek(owned: Owned, offset: number): void {
-    [owned.seekTarget, owned.approved] = [Math.min(owned.seekTarget, offset), Math.min(owned.approved, offset)];
+    // Work that an earlier seek has taken back stays so.
+    owned.processed = Math.min(owned.finished, offset);
+    owned.seekTarget = offset;
+    for (const name of ['approved', 'pending', 'safe'] as const) owned[name] = Math.min(owned[name], offset);
+    if (!this.autoCommit) owned.repeat = { from: offset, to: Math.max(owned.repeat?.to ?? 0, owned.received), records: new WeakSet() };
     owned.seekCount++;
     this.dropChunks(owned);
     this.readFrom(owned, offset);
   }
 
-  /** A paused partition holds no credit, because others need it. */
   pause(owned: Owned, isPaused: boolean): void {
     owned.isPaused = isPaused;
-    if (owned.sessionId) this.say({ [isPaused ? 'pause' : 'resume']: { partitionSessionIds: [owned.sessionId] } });
-    if (isPaused && this.dropUnbegun(owned)) this.readFrom(owned, owned.received);
-    if (isPaused) for (const chunk of owned.allChunks) this.free(chunk);
-    this.lineUp(owned);
+    this.regulate(owned);
   }
 
-  /** Hands a revoked partition over. Its last commit must have been sent. */
+  /**
+   * Delivers nothing of a partition whose work has failed at this offset, for a time that doubles while it fails there. Returns that
+   * time. It has a random part, so that partitions that fail for each other's output do not try again together for ever.
+   */
+  backOff(owned: Owned, offset: number, now: number): number {
+    [owned.failures, owned.failedOffset] = [offset > owned.failedOffset ? 1 : owned.failures + 1, offset];
+    const ms = Math.round(Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** (owned.failures - 1) * (1 + Math.random() / 5)));
+    owned.retryTime = now + ms;
+    if (!owned.isGone) this.backingOff.add(owned);
+    this.regulate(owned);
+    return ms;
+  }
+
+  endBackOff(owned: Owned): void {
+    owned.retryTime = undefined;
+    this.backingOff.delete(owned);
+    this.regulate(owned);
+  }
+
+  /** Ends the back-offs that are over, and returns when the next one ends. */
+  retryDue(now: number): number {
+    let nextTime = Infinity;
+    for (const owned of this.backingOff) {
+      const { retryTime = now } = owned;
+      if (retryTime <= now) this.endBackOff(owned);
+      else nextTime = Math.min(nextTime, retryTime);
+    }
+    return nextTime;
+  }
+
+  get hasBackOffs(): boolean {
+    return this.backingOff.size > 0;
+  }
+
+  stopped(): Owned[] {
+    return [...this.owned.values()].filter((owned) => owned.isStopped);
+  }
+
+  /** Hands a revoked partition over, as soon as its last commit is sent. */
   release(owned: Owned): void {
-    if (owned.sessionId && owned.isRevoking) this.say({ revokeDone: { partitionSessionIds: [owned.sessionId] } });
+    if (owned.sessionId && owned.isRevoking) this.leaving.add(owned);
     this.changes.delete(owned);
+    this.handOver();
   }
 
-  /** The offset to commit. */
+  /** The offset to commit once its output is stored. The broker ignores a seek in a partition that it revokes. */
   goalOf(owned: Owned): number {
     if (this.isAbandoned) return owned.committed;
-    return this.autoCommit ? owned.finished : owned.approved;
+    return Math.min(this.autoCommit ? owned.finished : owned.approved, owned.isRevoking ? owned.reached : Infinity);
   }
 
-  due(): Owned[] {
-    return [...this.sessions.values()].filter((owned) => this.goalOf(owned) > owned.sent);
+  /** Whether any work waits for its commit to be sent. */
+  get hasDue(): boolean {
+    return [...this.sessions.values()].some((owned) => this.goalOf(owned) > owned.sent);
   }
 
+  /** Commits the safe offsets. */
   commit(transaction?: Partial<pb.ConsumeCommit>): void {
-    const due = this.due();
-    for (const owned of due) [owned.sent, owned.refusal] = [this.goalOf(owned), undefined];
-    const offsets = due.map((owned) => pb.SessionOffset.create({ partitionSessionId: owned.sessionId, nextOffset: BigInt(owned.sent) }));
+    const offsets: pb.SessionOffset[] = [];
+    for (const owned of this.sessions.values()) {
+      const offset = Math.min(this.goalOf(owned), owned.safe, owned.reached);
+      if (offset <= owned.sent) continue;
+      [owned.sent, owned.refusal] = [offset, undefined];
+      offsets.push(pb.SessionOffset.create({ partitionSessionId: owned.sessionId, nextOffset: BigInt(offset) }));
+    }
     // A transaction cannot be split.
     while (offsets.length > 0)
       this.say({
         commit: pb.ConsumeCommit.create({ ...transaction, offsets: offsets.splice(0, transaction ? Infinity : COMMIT_OFFSETS_MAX) }),
       });
+    this.handOver();
   }
 
-  private assign({ source = pb.TopicPartition.create(), partitionSessionId: sessionId, startOffset, resumed }: pb.ConsumeAssigned): void {
+  private handOver(): void {
+    for (const owned of this.leaving) {
+      if (this.goalOf(owned) > owned.sent) continue;
+      this.leaving.delete(owned);
+      if (owned.sessionId) this.say({ revokeDone: { partitionSessionIds: [owned.sessionId] } });
+    }
+  }
+
+  /** A partition that delivers nothing for long holds no credit, because others need it. */
+  private regulate(owned: Owned): void {
+    const isMuted = owned.isPaused || (owned.retryTime !== undefined && owned.failures >= MUTING_FAILURES);
+    if (owned.sessionId && isMuted !== owned.isMuted)
+      this.say({ [isMuted ? 'pause' : 'resume']: { partitionSessionIds: [owned.sessionId] } });
+    owned.isMuted = isMuted;
+    if (isMuted && this.dropUnbegun(owned)) this.readFrom(owned, owned.received);
+    if (isMuted) for (const chunk of owned.allChunks) this.free(chunk);
+    this.lineUp(owned);
+  }
+
+  private assign(assigned: pb.ConsumeAssigned): void {
+    const { source = pb.TopicPartition.create(), partitionSessionId: sessionId, startOffset, highWatermark, resumed } = assigned;
     const start = Number(startOffset);
     const known = this.owned.get(nameOf(source));
     // Any other start is that of a reset.
@@ -263,8 +251,9 @@ export class Assignment {
     if (!isKept) this.changes.add(owned);
     this.owned.set(nameOf(source), owned);
     this.sessions.set(sessionId, Object.assign(owned, { sessionId, sent: start, committed: start }));
+    owned.end = Math.max(owned.end, Number(highWatermark));
     if (!this.hasPartitionCredit) this.credit(sessionId, PARTITION_CREDIT_BYTES);
-    if (owned.isPaused) this.say({ pause: { partitionSessionIds: [sessionId] } });
+    if (owned.isMuted) this.say({ pause: { partitionSessionIds: [sessionId] } });
     if (owned.received !== start) this.readFrom(owned, owned.received);
     this.lineUp(owned);
   }
@@ -290,11 +279,12 @@ export class Assignment {
     const records = recordsOf(owned.source.topic, owned.source.partition, batches);
     owned.chunks.push(new Chunk(owned, records, owned.received, Number(nextOffset), chargedBytes));
     [owned.received, owned.isCaughtUp] = [Number(nextOffset), nextOffset >= highWatermark];
+    [owned.reached, owned.end] = [Math.max(owned.reached, owned.received), Math.max(owned.end, owned.received, Number(highWatermark))];
     this.lineUp(owned);
   }
 
   private readFrom(owned: Owned, offset: number): void {
-    [owned.received, owned.isCaughtUp] = [offset, false];
+    [owned.received, owned.isCaughtUp, owned.isHalted] = [offset, false, false];
     if (!owned.sessionId || owned.isRevoking) return;
     owned.seeks++;
     this.say({ seek: { partitionSessionId: owned.sessionId, position: { offset: BigInt(offset) } } });

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Delivery } from './batch';
 import { type ClientOptions, Connection, type Method } from './connection';
-import { Consumer, type ConsumerOptions } from './consumer';
+import { Consumer } from './consumer';
+import type { ConsumerOptions } from './consumer-options';
 import { AlreadyExistsError, NotFoundError } from './errors';
 import * as pb from './generated/v1';
 import type { Job } from './job';
 import { printable } from './json';
 import { positionOf, type Start } from './link';
 import { ANY, between, checkedConfig, checkOptions, differences, FLAG, isFields, TEXT, TEXTS } from './options';
+import type { Delivery, Stored } from './outgoing';
 import { Producer, type ProducerOptions } from './producer';
 import { Queue } from './queue';
 import { Reader, type ReaderOptions } from './reader';
@@ -60,7 +61,7 @@ function topicDifferences(wanted: Partial<pb.Topic>, config: Partial<pb.TopicCon
 /** The entry point. It connects at the first call. */
 export class Client {
   private readonly connection: Connection;
-  private shared?: Producer;
+  private readonly shared: Producer;
 
   /** The default of `servers` is ALMADIA_SERVER, or 127.0.0.1:9400. */
   constructor(servers?: string | string[], options: ClientOptions = {}) {
@@ -71,24 +72,35 @@ export class Client {
       list.split(',').map((server) => server.trim()),
       options,
     );
+    this.shared = new Producer(this.connection, {}, true);
   }
 
   producer(options: ProducerOptions = {}): Producer {
     return new Producer(this.connection, options);
   }
 
-  /** Sends with one producer that all callers share. `result()` tells when the record is stored, and `close` waits for it. */
-  send(topic: string, value: Data, options: SendOptions = {}): Promise<Delivery> {
-    if (this.connection.isClosed) return Promise.reject(new Error('the client is closed'));
-    this.shared ??= new Producer(this.connection, {}, true);
+  /** Sends with one producer that all callers share, and resolves when the record is stored. */
+  send(topic: string, value: Data, options: SendOptions = {}): Promise<Stored & Delivery> {
     return this.shared.send(topic, value, options);
+  }
+
+  /** Only queues the record, and waits only for room. `result()` or `flush()` tells when it is stored. */
+  sendBuffered(topic: string, value: Data, options: SendOptions = {}): Promise<Delivery> {
+    return this.shared.sendBuffered(topic, value, options);
+  }
+
+  /** Resolves when all records that its producers have got so far are stored, or rejects with the first failure that nobody has seen. */
+  async flush(): Promise<void> {
+    const { ledger } = this.connection;
+    await ledger.settled(ledger.mark);
+    ledger.throwUnseen();
   }
 
   async reader(topic: string, options: ReaderOptions = {}): Promise<Reader> {
     return new Reader(this.connection, topic, options).start();
   }
 
-  /** Resolves when the member is in the group. */
+  /** Resolves when the member is in the group. Without `idleTimeoutMs`, it waits for brokers that are not up yet. */
   async consumer(group: string, topics: string | string[], options: ConsumerOptions = {}): Promise<Consumer> {
     TEXTS('topics', topics);
     return new Consumer(this.connection, group, [topics].flat(), options).start();
@@ -247,19 +259,19 @@ export class Client {
     return this.ask(method, request, this.connection.deadline());
   }
 
-  /** Closes the workers, producers, readers and consumers that are still open, and then the connections. It throws the first error. */
+  /** Closes its consumers, workers and readers, then flushes its producers, and ends the connections. It throws the first error. */
   async close(): Promise<void> {
+    const { children, ledger, rules } = this.connection;
     const errors: unknown[] = [];
-    const closeAll = (isDue: (child: object) => boolean, close = (child: { close(): Promise<void> }) => child.close()) =>
-      Promise.all([...this.connection.children].filter(isDue).map((child) => close(child).catch((error) => errors.push(error))));
-    // Running handlers may still use the others.
-    await closeAll((child) => child instanceof Worker);
-    this.connection.producerClosings++;
-    await closeAll((child) => child instanceof Producer);
-    // Offsets are committed only if the records that were produced for them are stored.
-    const mayCommit = errors.length === 0;
-    await closeAll(Boolean, (child) => (child instanceof Consumer && !mayCommit ? child.abandon() : child.close()));
-    await this.connection.rules.settled();
+    const note = (error: unknown) => void errors.push(error);
+    const closeAll = (all: { close(): Promise<void> }[]) => Promise.all(all.map((each) => each.close().catch(note)));
+    // Running handlers may still read and send.
+    await closeAll([...children].filter((child) => !(child instanceof Reader)));
+    await closeAll([...children]);
+    ledger.isClosed = true;
+    await closeAll([...ledger.sources]);
+    await this.flush().catch(note);
+    await rules.settled();
     this.connection.close();
     if (errors.length > 0) throw errors[0];
   }

@@ -8,6 +8,7 @@ import { Addresses, CHECK_MS } from './addresses';
 import { Bell, within } from './bell';
 import { type AlmadiaError, make, ofCall } from './errors';
 import { ClusterServiceService } from './generated/v1';
+import { Ledger } from './ledger';
 import { Log, SLOW_MS } from './log';
 import { type Check, checkOptions, DURATION, FLAG, mustBe, TEXT } from './options';
 import { Rules } from './rules';
@@ -102,12 +103,11 @@ export class Connection {
   readonly timeoutMs: number;
   readonly log: Log;
   readonly rules: Rules = new Rules(this);
+  readonly ledger = new Ledger();
   /** A broker has answered, so the addresses are right. */
   hasAnswered = false;
   isClosed = false;
-  /** How often the client has closed its producers. The idle ones learn it from this. */
-  producerClosings = 0;
-  /** The readers, consumers and workers that are not closed, and the producers that have something to send or to report. */
+  /** The readers, consumers and workers that are not closed. */
   readonly children = new Set<{ close(): Promise<void> }>();
   /** The transactional producers that this client has taken over. */
   readonly epochs = new Map<string, bigint>();

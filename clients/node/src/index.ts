@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-export { Delivery, type Stored } from './batch';
 export { Client, type QueueGroupChanges, type QueueGroupOptions, type TopicOptions } from './client';
 export type { ClientOptions } from './connection';
-export { type BatchOptions, Consumer, type ConsumerOptions, type RunOptions } from './consumer';
+export { Consumer } from './consumer';
+export type { BatchOptions, ConsumerOptions, RunOptions } from './consumer-options';
 export {
   AccessError,
   AlmadiaError,
@@ -14,6 +14,7 @@ export {
   UnavailableError,
 } from './errors';
 export type { Job } from './job';
+export type { Delivery, Stored } from './outgoing';
 export { Producer, type ProducerOptions } from './producer';
 export { type LeasedRecord, type PostponeOptions, Queue, type ReceiveOptions, type ReleaseOptions } from './queue';
 export { Reader, type ReaderOptions } from './reader';

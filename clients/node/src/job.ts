@@ -5,6 +5,7 @@ import {
   checkDelay,
   type LeasedRecord,
   nameOf,
+  OUTPUT,
   type PostponeOptions,
   type ReleaseOptions,
   settlement,
@@ -14,7 +15,7 @@ import {
 
 /** A record in a handler. `release`, `postpone` and `reject` take effect when the handler ends. */
 export interface Job extends LeasedRecord {
-  /** Aborts at the job's time limit, at the end of the worker's stop timeout, and when a renewal is refused. */
+  /** Aborts at the job's time limit, at the end of the worker's stop timeout, and when a renewal is refused. Nothing accepts it then. */
   signal: AbortSignal;
   /** The work failed. The record returns later, or is dead after its last delivery. */
   release(options?: ReleaseOptions): void;
@@ -27,8 +28,8 @@ export interface Job extends LeasedRecord {
 /** A job with what only the worker sees. */
 export class Lease {
   readonly job: Job & Tracked;
-  readonly cancellation = new AbortController();
-  readonly transaction: NonNullable<Tracked[typeof TRANSACTION]> = { state: 'none', isOverdue: false };
+  private readonly cancellation = new AbortController();
+  readonly transaction: NonNullable<Tracked[typeof TRANSACTION]> = { state: 'none', isCancelled: false };
   choice?: pb.Settlement;
   renewals?: NodeJS.Timeout;
   /** The time limit, and after it the handler's time to end. */
@@ -38,22 +39,23 @@ export class Lease {
   isInterrupted = false;
   /** A renewal was refused. */
   isLost = false;
-  /** The handler can know of a cancellation. If it cannot, its work is complete, and a late accept may still count. */
-  hasTakenSignal = false;
+  /** Why it is released, once its time limit has passed. */
+  overdue?: string;
 
   constructor(
     readonly record: LeasedRecord,
     private readonly log: Log,
+    /** The ledger's mark when the job begins. */
+    readonly firstMark: number,
   ) {
-    const takeSignal = () => {
-      this.hasTakenSignal = true;
-      return this.cancellation.signal;
-    };
+    const { cancellation } = this;
     this.job = {
       ...record,
       [TRANSACTION]: this.transaction,
+      [OUTPUT]: { from: firstMark, job: this },
+      // Node makes the signal at its first use.
       get signal() {
-        return takeSignal();
+        return cancellation.signal;
       },
       release: (options) => this.choose(settlement(record, 'RELEASE', options)),
       postpone: (options) => this.choose(settlement(record, 'POSTPONE', options)),
@@ -65,13 +67,18 @@ export class Lease {
     return nameOf(this.record);
   }
 
+  cancel(reason: Error): void {
+    this.transaction.isCancelled = true;
+    this.cancellation.abort(reason);
+  }
+
   stopTimers(): void {
     clearInterval(this.renewals);
     clearTimeout(this.limit);
   }
 
   private choose(choice: pb.Settlement): void {
-    if (this.transaction.isOverdue) return;
+    if (this.overdue) return;
     if (this.choice || this.hasEnded || this.transaction.state === 'committed')
       throw new Error('the job is settled already: release, postpone or reject it once, before its handler ends');
     const refusal = checkDelay(this.record, choice, this.log);

@@ -2,11 +2,12 @@
 // One stream of an idempotent producer. It has a new random name, so no restart can reuse a sequence.
 import { randomInt, randomUUID } from 'node:crypto';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
-import { BATCH_BYTES, type Backlog, Batch, Delivery, RECORD_OVERHEAD_BYTES } from './batch';
+import { BATCH_BYTES, type Backlog, Batch, RECORD_OVERHEAD_BYTES } from './batch';
 import { type Connection, pauseAfter, type Stream } from './connection';
 import { AlmadiaError, make, refusal } from './errors';
 import * as pb from './generated/v1';
 import { reasonOf, SLOW_MS } from './log';
+import type { Outgoing } from './outgoing';
 import { batchOf, sizeOf } from './records';
 
 const BUFFER_BYTES = 32 << 20;
@@ -76,6 +77,15 @@ export class Lane {
     return this.slow !== undefined;
   }
 
+  get oldestMark(): number | undefined {
+    return this.batches[0]?.firstMark;
+  }
+
+  /** The number of its unsettled records. */
+  get recordCount(): number {
+    return this.batches.reduce((sum, batch) => sum + batch.records.length, 0);
+  }
+
   /** The broker of its newest stream. */
   get server(): string {
     return (this.stream ?? this.connection).server;
@@ -88,13 +98,13 @@ export class Lane {
   }
 
   /** The deadline is that of a send that has waited. */
-  add(record: pb.Record, partition: number | undefined, deadline?: number): Delivery {
+  add(record: pb.Record, outgoing: Outgoing, partition: number | undefined, deadline?: number): void {
     const size = sizeOf(record);
     let batch = this.filling.get(partition);
-    if (!batch || batch.bytes + size > Math.min(BATCH_BYTES, this.maxBatchBytes)) batch = this.beginBatch(record, partition, deadline);
-    batch.bytes += size;
+    if (!batch || batch.bytes + size > Math.min(BATCH_BYTES, this.maxBatchBytes))
+      batch = this.beginBatch(record, outgoing.mark, partition, deadline);
+    batch.add(record, outgoing, size);
     this.backlog.bytes += size + RECORD_OVERHEAD_BYTES;
-    return new Delivery(batch, batch.records.push(record) - 1);
   }
 
   wake(): void {
@@ -102,17 +112,16 @@ export class Lane {
     if (!this.slow) void this.run();
   }
 
-  private beginBatch(record: pb.Record, partition: number | undefined, deadline = this.connection.deadline()): Batch {
+  private beginBatch(record: pb.Record, mark: number, partition: number | undefined, deadline = this.connection.deadline()): Batch {
     const size = sizeOf(record) > this.maxBatchBytes ? pb.RecordSet.encode({ records: [record] }).finish().length : 0;
     if (size > this.maxBatchBytes) {
       const text = `A record of ${size} bytes is above the limit of ${this.maxBatchBytes} of topic '${this.topic}'`;
       throw refusal(text, 'RECORD_TOO_LARGE', { setting: 'max.batch.bytes' });
     }
     const isSpread = partition === undefined && !this.isRouted;
-    const batch = new Batch(this.topic, isSpread ? this.turn++ % this.partitions : partition, isSpread, deadline);
+    const batch = new Batch(isSpread ? this.turn++ % this.partitions : partition, isSpread, deadline, mark);
     this.filling.set(partition, batch);
     if (this.batches.push(batch) === 1) this.slow?.refresh();
-    this.backlog.add(batch);
     this.wake();
     return batch;
   }
@@ -238,7 +247,7 @@ export class Lane {
     if (ack) {
       const [batch] = this.batches.splice(0, 1);
       batch.results = ack.results;
-      this.backlog.settle(batch);
+      this.backlog.store(batch);
       this.sent--;
       this.failures = 0;
       this.window = UNACKED_BATCHES_MAX;
@@ -308,14 +317,11 @@ export class Lane {
     this.sequences.set(first.partition, first.firstSequence);
     for (const batch of followers) batch.firstSequence = 0;
     const parts = first.split(sorterOf(first.records, error));
-    for (const part of parts.values()) this.backlog.add(part);
-    this.backlog.settle(first);
     const bad = parts.get('bad');
     this.batches.splice(0, 1, ...[...parts.values()].filter((part) => part !== bad));
     if (bad) {
       this.connection.log.warn(`${bad.records.length} records for '${this.topic}' were refused: ${error.message}`);
-      bad.isBad = true;
-      this.backlog.fail(bad, error);
+      this.backlog.fail(bad, this.topic, error, true);
     }
     return true;
   }
@@ -323,9 +329,9 @@ export class Lane {
   /** Later records fail too, so that none overtakes a lost one. */
   private fail(error: AlmadiaError): void {
     this.error = error.withOutcome(false);
-    const count = this.batches.reduce((sum, batch) => sum + batch.records.length, 0);
-    if (count > 0) this.connection.log.warn(`${count} records for '${this.topic}' have failed: ${error.message}`);
-    for (const [at, batch] of this.batches.entries()) this.backlog.fail(batch, error.withOutcome(batch.isInDoubt || at < this.sent));
+    if (this.batches.length > 0) this.connection.log.warn(`${this.recordCount} records for '${this.topic}' have failed: ${error.message}`);
+    for (const [at, batch] of this.batches.splice(0).entries())
+      this.backlog.fail(batch, this.topic, error.withOutcome(batch.isInDoubt || at < this.sent), false);
     this.backlog.changes.ring();
   }
 }

@@ -46,8 +46,10 @@ export abstract class Link<Request, Answer extends { goingAway?: pb.GoingAway }>
     private readonly subject: string,
     /** How long an outage may last. */
     private readonly outageMs: number,
+    /** How long the first answer may take. */
+    startMs = connection.timeoutMs,
   ) {
-    this.deadline = connection.deadline();
+    this.deadline = performance.now() + startMs;
     this.outage = new Outage(connection.log, `The ${subject}`);
   }
 
@@ -69,7 +71,8 @@ export abstract class Link<Request, Answer extends { goingAway?: pb.GoingAway }>
       while (!this.isWorking) {
         if (performance.now() >= this.deadline) throw this.obstacle ?? this.connection.unanswered(this.connection.server);
         await this.connect();
-        await this.stream?.arrival(this.deadline - performance.now());
+        await this.stream?.arrival(Math.min(1000, this.deadline - performance.now()));
+        if (this.connection.isClosed) throw new Error('the client is closed');
         this.handleInbox();
       }
     } catch (error) {

@@ -7,9 +7,11 @@ export const SLOW_MS = 5_000;
 const REMINDER_MS = 60_000;
 const SUBJECTS_MAX = 10_000;
 const CAUSES_MAX = 10;
+const LINES_PER_MINUTE = 30;
 
 export class Log {
   private readonly said = new Set<string>();
+  private readonly minutes = new Map<string, { endTime: number; lines: number }>();
   private waitTime = 0;
 
   constructor(private readonly logger: { warn(message: string): void }) {}
@@ -25,6 +27,15 @@ export class Log {
     if (this.said.size >= SUBJECTS_MAX) this.said.clear();
     this.said.add(subject);
     this.warn(message);
+  }
+
+  /** For what can happen to each record. Each kind gets a limited number of lines a minute. */
+  limited(kind: 'refusal' | 'retry', message: () => string): void {
+    let minute = this.minutes.get(kind);
+    if (!minute || performance.now() >= minute.endTime) minute = { endTime: performance.now() + REMINDER_MS, lines: 0 };
+    this.minutes.set(kind, minute);
+    if (++minute.lines < LINES_PER_MINUTE) this.warn(message());
+    else if (minute.lines === LINES_PER_MINUTE) this.warn(`${message()}\nFurther failures of this kind are not logged for up to a minute`);
   }
 
   /** All calls of a client share one such line a minute. */

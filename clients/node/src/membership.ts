@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { Assignment, CREDIT_BYTES, PARTITION_CREDIT_BYTES } from './assignment';
 import { Bell } from './bell';
+import { Checkpoints, type FailedOutput } from './checkpoints';
 import type { Connection } from './connection';
 import type { AlmadiaError } from './errors';
 import * as pb from './generated/v1';
@@ -19,9 +20,16 @@ export const RESUME_MS = 5_000;
 // The transaction was refused, and a new stream starts at the committed offsets.
 const REPEATABLE = ['COMMIT_STALE', 'TRANSACTION_EXPIRED', 'TRANSACTION_OVER'];
 
+interface Listener {
+  /** The consumer must return to its safe offsets. */
+  onFailedOutput(failure: FailedOutput): void;
+  onTick(now: number): void;
+}
+
 /** It reconnects, sends heartbeats and commits. It runs no code of the program but a token function. */
 export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
   readonly assignment: Assignment;
+  readonly checkpoints: Checkpoints;
   readonly changed = new Bell();
   readonly isExactlyOnce: boolean;
   /** Counts the streams that have ended. Exactly once, the work of an earlier one is void. */
@@ -43,13 +51,21 @@ export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
     connection: Connection,
     readonly opening: pb.ConsumeOpen,
     autoCommit: boolean,
+    /** How long the first join may take. */
+    joinMs: number,
+    private readonly listener: Listener,
   ) {
-    super(connection, `consumer of group '${opening.group}'`, Infinity);
+    super(connection, `consumer of group '${opening.group}'`, Infinity, joinMs);
     this.hasStableId = opening.memberId !== '';
     this.isExactlyOnce = opening.delivery === pb.DeliveryMode.DELIVERY_MODE_EXACTLY_ONCE;
     opening.memberId ||= randomUUID();
     [opening.progressIntervalMs, opening.partitionCreditBytes] = [PROGRESS_MS, PARTITION_CREDIT_BYTES];
     this.assignment = new Assignment(connection.log, autoCommit, (request) => this.say(request));
+    this.checkpoints = new Checkpoints(connection.ledger, this.assignment, (failure) => {
+      if (failure) listener.onFailedOutput(failure);
+      if (!this.isExactlyOnce) this.assignment.commit();
+      this.changed.ring();
+    });
   }
 
   get isJoined(): boolean {
@@ -59,6 +75,12 @@ export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
   async join(): Promise<void> {
     await this.reach();
     this.running = this.keep();
+  }
+
+  /** Commits what is safe, and the rest of the finished work once its output is stored. */
+  commit(): void {
+    this.checkpoints.begin();
+    this.assignment.commit();
   }
 
   /** Exactly once: returns to the committed offsets, with a new stream. After an outage, it waits before that. */
@@ -147,6 +169,7 @@ export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
   private tick(now: number): void {
     // Silence is counted in ticks, so a blocked event loop is not taken for a silent broker.
     [this.tickTime, this.silentMs] = [now, this.silentMs + TICK_MS];
+    this.listener.onTick(now);
     if (!this.stream || !this.hasAnswered) return;
     if (this.silentMs > SILENCE_MS) {
       this.recover(this.connection.unanswered(this.stream.server, `${this.stream.server} does not answer`, 'UNAVAILABLE'));
@@ -154,11 +177,11 @@ export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
     }
     if (now >= this.heartbeatTime + this.heartbeatMs) {
       this.heartbeatTime = now;
-      this.say({ heartbeat: { stalled: false } });
+      this.say({ heartbeat: { stalled: this.assignment.stopped().length > 0 } });
     }
     if (now < this.commitTime + COMMIT_MS) return;
     this.commitTime = now;
-    if (!this.isExactlyOnce) this.assignment.commit();
+    if (!this.isExactlyOnce) this.commit();
     if (now >= this.openedTime + RESUME_MS) this.assignment.lose(this.assignment.detached());
   }
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // An idempotent producer. A send that cannot be queued at once waits behind the earlier ones of its topic, until its own deadline.
-import { Backlog, type Delivery } from './batch';
+import { Backlog } from './batch';
 import type { Connection } from './connection';
 import type * as pb from './generated/v1';
 import { Lane } from './lane';
-import { COMPRESSION, checkOptions, TEXT } from './options';
+import type { Ledger } from './ledger';
+import { reasonOf } from './log';
+import { COMPRESSION, checkOptions, shown, TEXT } from './options';
+import { Attention, type Delivery, type Outgoing, type Stored } from './outgoing';
 import { type Compression, type Data, dueTimeOf, messageOf, type SendOptions } from './records';
-
-// So many idle producers are kept for their failures, which the client's close throws. Each failure is logged too.
-const FAILED_PRODUCERS_MAX = 16;
 
 export interface ProducerOptions {
   compression?: Compression;
@@ -18,23 +18,27 @@ interface Target {
   readonly topic: string;
   routed?: Lane;
   named?: Lane;
-  /** The last send that had to wait. Later ones queue behind it, and so keep their order. */
-  waiting?: Promise<unknown>;
+  /** The ends of the list of waiting sends. Later ones join it, and so keep their order. */
+  first?: Send;
+  last?: Send;
 }
 
 interface Send {
+  outgoing: Outgoing;
   lane: Lane;
   record: pb.Record;
   partition?: number;
   dueTime?: number;
   callTime: number;
+  next?: Send;
 }
 
 /** Batches records, and stores each once and in order, across failovers. */
 export class Producer {
+  private readonly ledger: Ledger;
   private readonly backlog: Backlog;
   private readonly targets = new Map<string, Target>();
-  private readonly closingsAtStart: number;
+  private isInLedger = false;
   private isClosed = false;
 
   /** The sends of a shared producer come from unrelated callers, so none gets the error of another. */
@@ -44,48 +48,56 @@ export class Producer {
     private readonly isShared = false,
   ) {
     checkOptions('producer', options, { compression: COMPRESSION });
-    this.backlog = new Backlog(connection, options.compression ?? 'none');
-    this.closingsAtStart = connection.producerClosings;
+    this.ledger = connection.ledger;
+    this.backlog = new Backlog(connection, this, options.compression ?? 'none');
   }
 
   /**
-   * Queues a record; `result()` or `flush()` tells when it is stored. It waits only for a topic's first stream, for the rules of a
-   * delay, or while 32 MiB are unacknowledged. If earlier records have failed together and nobody has seen it, it rejects with their
-   * error; this record is then not queued.
+   * Resolves when the record is stored. If earlier records have failed together and nobody has seen it, it rejects with their error;
+   * this record is then not sent. If you do not await it, its failure is reported like that of a buffered record.
    */
-  async send(topic: string, value: Data, options: SendOptions = {}): Promise<Delivery> {
-    if (this.isClosed || this.connection.producerClosings > this.closingsAtStart) throw new Error('the producer is closed');
-    const dueTime = dueTimeOf(options);
-    const record = messageOf(value, options, dueTime);
-    const { partition } = options;
-    if (this.backlog.hasLostRecords && !this.isShared) this.backlog.throwFailure(false);
-    const target = this.targets.get(topic) ?? this.addTarget(topic);
-    const lane = this.laneOf(target, partition === undefined && (record.key !== undefined || record.recordId.length > 0));
-    if (target.waiting || dueTime !== undefined || !lane.isReady)
-      return this.enqueue(target, { lane, record, partition, dueTime, callTime: performance.now() });
-    this.connection.rules.note(topic, record);
-    const delivery = lane.add(record, partition);
-    this.connection.children.add(this);
-    return delivery;
+  send(topic: string, value: Data, options: SendOptions = {}): Promise<Stored & Delivery> {
+    return this.submit(topic, value, options).whenStored();
   }
 
-  /** Resolves when all records sent so far are stored, or rejects with the first error that no `result()` has shown. */
+  /**
+   * Only queues the record; `result()` or `flush()` tells when it is stored. It waits for a topic's first stream, for the rules of a
+   * delay, and while 32 MiB are unacknowledged.
+   */
+  sendBuffered(topic: string, value: Data, options: SendOptions = {}): Promise<Delivery> {
+    return this.submit(topic, value, options).whenQueued();
+  }
+
+  /** Resolves when all records sent so far are stored, or rejects with the first failure that nobody has seen. */
   async flush(): Promise<void> {
-    await this.queued();
-    for (const batch of [...this.backlog.unacked]) await batch.settled();
-    this.backlog.throwFailure(true);
+    await this.settled();
+    this.throwUnseen();
   }
 
   /** Flushes, and ends the streams. */
   async close(): Promise<void> {
     this.isClosed = true;
-    try {
-      await this.queued();
-      this.backlog.isClosed = true;
-      for (const { routed, named } of this.targets.values()) for (const lane of [routed, named]) lane?.wake();
-      await Promise.all([this.flush(), this.connection.rules.settled()]);
-    } finally {
-      this.connection.children.delete(this);
+    await this.settled();
+    this.backlog.isClosed = true;
+    for (const { routed, named } of this.targets.values()) for (const lane of [routed, named]) lane?.wake();
+    await this.connection.rules.settled();
+    this.throwUnseen();
+  }
+
+  /** @internal */
+  get oldestMark(): number {
+    let oldest = Infinity;
+    for (const { first, routed, named } of this.targets.values())
+      oldest = Math.min(oldest, first?.outgoing.mark ?? oldest, routed?.oldestMark ?? oldest, named?.oldestMark ?? oldest);
+    return oldest;
+  }
+
+  /** @internal */
+  *unsettled(): Iterable<[string, number]> {
+    for (const { topic, first, routed, named } of this.targets.values()) {
+      let count = (routed?.recordCount ?? 0) + (named?.recordCount ?? 0);
+      for (let send = first; send; send = send.next) count++;
+      yield [topic, count];
     }
   }
 
@@ -94,21 +106,65 @@ export class Producer {
     return { topics: [...this.targets.keys()] };
   }
 
-  /** The client holds a producer only while its close has work there. So one that the program has dropped is freed. */
-  private leaveIfIdle(): void {
-    for (const { waiting, routed, named } of this.targets.values()) if (waiting || routed?.isRunning || named?.isRunning) return;
-    const { children } = this.connection;
-    const hasFailed = (child: object) => child instanceof Producer && child.backlog.hasUnseenFailure;
-    if (!hasFailed(this) || [...children].filter(hasFailed).length > FAILED_PRODUCERS_MAX) children.delete(this);
+  private settled(): Promise<unknown> {
+    const { mark } = this.ledger;
+    return this.backlog.changes.until(() => this.oldestMark >= mark);
   }
 
-  private queued(): Promise<unknown> {
-    return Promise.all([...this.targets.values()].map((target) => target.waiting));
+  private throwUnseen(): void {
+    this.ledger.throwUnseen(({ source }) => source === this);
+  }
+
+  /** Every failure goes through the ledger, also that of a wrong argument, because the program may not await the call. */
+  private submit(topic: string, value: Data, options: SendOptions): Outgoing {
+    const outgoing = this.ledger.enter();
+    try {
+      if (this.isClosed || this.ledger.isClosed) throw new Error(`the ${this.isShared ? 'client' : 'producer'} is closed`);
+      const dueTime = dueTimeOf(options);
+      const record = messageOf(value, options, dueTime);
+      const { partition } = options;
+      if (this.backlog.hasLostRecords && !this.isShared) this.throwLostRecords();
+      const target = this.targets.get(topic) ?? this.addTarget(topic);
+      const lane = this.laneOf(target, partition === undefined && (record.key !== undefined || record.recordId.length > 0));
+      if (target.first || dueTime !== undefined || !lane.isReady) {
+        this.enqueue(target, { outgoing, lane, record, partition, dueTime, callTime: performance.now(), next: undefined });
+      } else {
+        this.connection.rules.note(topic, record);
+        lane.add(record, outgoing, partition);
+      }
+      if (!this.isInLedger) this.ledger.add(this);
+      this.isInLedger = true;
+    } catch (error) {
+      this.refuse(typeof topic === 'string' ? topic : shown(topic), outgoing, error);
+    }
+    return outgoing;
+  }
+
+  /** A record that has failed alone is no reason to refuse a send. */
+  private throwLostRecords(): void {
+    this.backlog.hasLostRecords = false;
+    this.ledger.throwUnseen(({ source, isAlone }) => source === this && !isAlone);
+  }
+
+  /** Fails a record that is in no batch. Whether the program awaits it shows only after the present turn. */
+  private refuse(topic: string, outgoing: Outgoing, error: unknown): void {
+    this.ledger.fail({ source: this, topic, error, records: [outgoing], isAlone: true });
+    setImmediate(() => {
+      if (outgoing.attention === Attention.NONE)
+        this.connection.log.limited('refusal', () => `A record for '${topic}' was not sent: ${reasonOf(error)}`);
+    });
+  }
+
+  /** The client holds a producer only while its close has work there. So one that the program has dropped is freed. */
+  private leaveIfIdle(): void {
+    for (const { first, routed, named } of this.targets.values()) if (first || routed?.isRunning || named?.isRunning) return;
+    this.isInLedger = false;
+    this.ledger.remove(this);
   }
 
   private addTarget(topic: string): Target {
     TEXT('topic', topic);
-    const target = { topic, routed: undefined, named: undefined, waiting: undefined };
+    const target = { topic, routed: undefined, named: undefined, first: undefined, last: undefined };
     this.targets.set(topic, target);
     return target;
   }
@@ -122,26 +178,35 @@ export class Producer {
     return lane;
   }
 
-  private enqueue(target: Target, send: Send): Promise<Delivery> {
+  private enqueue(target: Target, send: Send): void {
     send.lane.open(send.callTime + this.connection.timeoutMs);
-    const sent = this.sendAfter(target.waiting, target.topic, send);
-    const leave = () => {
-      if (target.waiting === waiting) target.waiting = undefined;
-      this.leaveIfIdle();
-    };
-    const waiting: Promise<unknown> = sent.then(leave, leave);
-    target.waiting = waiting;
-    this.connection.children.add(this);
-    return sent;
+    const { last } = target;
+    target.last = send;
+    if (last) {
+      last.next = send;
+    } else {
+      target.first = send;
+      void this.drain(target);
+    }
   }
 
   /** The earlier sends have earlier deadlines, so waiting for them is bounded too. */
-  private async sendAfter(earlier: unknown, topic: string, { lane, record, partition, dueTime, callTime }: Send): Promise<Delivery> {
+  private async drain(target: Target): Promise<void> {
+    for (let send = target.first; send; send = target.first) {
+      const failure = await this.queue(target.topic, send).catch((error) => ({ error }));
+      target.first = send.next;
+      if (!send.next) target.last = undefined;
+      if (failure) this.refuse(target.topic, send.outgoing, failure.error);
+      if (failure || !send.next) this.backlog.advance();
+    }
+    this.leaveIfIdle();
+  }
+
+  private async queue(topic: string, { outgoing, lane, record, partition, dueTime, callTime }: Send): Promise<void> {
     const { rules, timeoutMs } = this.connection;
     const deadline = callTime + timeoutMs;
-    await earlier;
     // The rules come after the opening, which may create the topic.
-    await this.backlog.changes.until(() => lane.isReady || lane.error, deadline);
+    if (!lane.isReady) await this.backlog.changes.until(() => lane.isReady || lane.error, deadline);
     if (lane.isReady && dueTime !== undefined) await rules.checkDueTime(topic, dueTime, callTime);
     if (lane.error) throw lane.error;
     if (performance.now() >= deadline) {
@@ -150,6 +215,6 @@ export class Producer {
       throw (lane.obstacle ?? this.connection.unanswered(lane.server, text)).withOutcome(false);
     }
     rules.note(topic, record);
-    return lane.add(record, partition, deadline);
+    lane.add(record, outgoing, partition, deadline);
   }
 }

@@ -6,8 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Connection, pauseAfter } from './connection';
 import { AlmadiaError, ofFailure, refusal } from './errors';
 import * as pb from './generated/v1';
+import type { Ledger } from './ledger';
 import { type Log, reasonOf, SLOW_MS } from './log';
 import { ANY, between, checkOptions } from './options';
+import type { Sender } from './outgoing';
 import { type ReadRecord, recordOf } from './records';
 import { RETENTION_ADVICE } from './rules';
 
@@ -28,6 +30,8 @@ export interface LeasedRecord extends ReadRecord {
   deliveryCount: number;
   /** The record has failed before, and is dead if it fails again. */
   isLastDelivery: boolean;
+  /** This is the last delivery, and an earlier lease has expired. The record may crash workers, so run it alone. */
+  isIsolated: boolean;
   /** Why its last settlement or renewal failed. */
   error?: AlmadiaError;
 }
@@ -66,16 +70,37 @@ type Action = 'ACCEPT' | 'RELEASE' | 'REJECT' | 'RENEW' | 'RETURN' | 'POSTPONE';
 /** A receipt, which is empty without a transaction, or an error. */
 type Result = Buffer | AlmadiaError;
 
-/** The key of what transactions tell a worker about its job. A copy such as `{ ...job }` shares the value. */
+/** The key of what a worker and transactions tell each other about a job. A copy such as `{ ...job }` shares the value. */
 export const TRANSACTION = Symbol('transaction');
-export type Tracked = LeasedRecord & { [TRANSACTION]?: { state: 'none' | 'open' | 'committed'; isOverdue: boolean } };
+/** The key of the mark from which the client's output belongs to the work on a record, and of its job if a worker runs it. */
+export const OUTPUT = Symbol('output');
+export type Tracked = LeasedRecord & {
+  [TRANSACTION]?: { state: 'none' | 'open' | 'committed'; isCancelled: boolean };
+  [OUTPUT]?: { from: number; job?: Sender };
+};
 
 /** The key of the time at which retention removes a record, finished or not. */
 const REMOVAL = Symbol('removal');
-type Retained = LeasedRecord & { [REMOVAL]?: number };
+type Retained = Tracked & { [REMOVAL]?: number };
 
 export function nameOf({ group, topic, partition, offset, deliveryCount }: LeasedRecord): string {
   return `offset ${offset} of ${topic}/${partition} (queue group '${group}', delivery ${deliveryCount})`;
+}
+
+/** The failure of a record that was queued during the work on this one, and below the mark. It forbids the accept. */
+export function failedOutputOf(record: Tracked, ledger: Ledger, mark: number): { error: unknown } | undefined {
+  const output = record[OUTPUT];
+  return output && ledger.failureBetween(output.from, mark, output.job);
+}
+
+/** Waits for all records that the client has queued, and throws if one of them forbids these accepts. */
+export async function awaitOutput(records: Tracked[], ledger: Ledger): Promise<void> {
+  const { mark } = ledger;
+  await ledger.settled(mark);
+  for (const record of records) {
+    const failure = failedOutputOf(record, ledger, mark);
+    if (failure) throw failure.error;
+  }
 }
 
 /** Returns the refusal of a postponement that retention would end. A release only gets a warning. */
@@ -140,7 +165,7 @@ export class Queue {
     return (await this.poll({ maxRecords: Math.ceil(maxRecords), maxWaitMs: Math.ceil(waitMs) })).records;
   }
 
-  /** The work is done. */
+  /** The work is done. It waits for the records that the client has queued, and accepts nothing if one of them has failed. */
   accept(records: Leased): Promise<void> {
     return this.apply(records, 'ACCEPT');
   }
@@ -200,13 +225,15 @@ export class Queue {
       connection.log.warn(`Queue group '${group}' holds records of ${topic} back (OPEN_LIMIT): ${answer.advice}`);
     }
     const records = answer.records.map(
-      ({ partition, offset, record, appendTimeMs, lease, deliveryCount, lastDelivery }): Retained => ({
+      ({ partition, offset, record, appendTimeMs, lease, deliveryCount, lastDelivery, isolated }): Retained => ({
         ...recordOf(topic, partition, Number(offset), record ?? pb.Record.create(), appendTimeMs),
         group,
         lease,
         leaseMs: answer.leaseMs,
         deliveryCount,
         isLastDelivery: lastDelivery,
+        isIsolated: isolated,
+        [OUTPUT]: { from: connection.ledger.mark },
         [REMOVAL]: answer.retentionTimeMs > 0 ? Number(appendTimeMs + answer.retentionTimeMs) : undefined,
       }),
     );
@@ -283,6 +310,7 @@ export class Queue {
   private async apply(leased: Leased, action: Action, options?: ReleaseOptions): Promise<void> {
     const records = [leased].flat();
     const settlements = records.map((record) => settlement(record, action, options));
+    if (action === 'ACCEPT') await awaitOutput(records, this.connection.ledger);
     const refusals = records.map((record, at) => checkDelay(record, settlements[at], this.connection.log));
     const answers = await this.settle(settlements.filter((_, at) => !refusals[at]));
     const results = refusals.map((refused) => refused ?? answers.shift());

@@ -88,6 +88,6 @@ export class Settler {
     const cause = error.code === 'CANCELLED' ? 'the worker has stopped before a broker answered' : error.message;
     this.connection.log.warn(`Could not ${isRenewal ? 'renew' : 'settle'} ${lease.name}, so it may run again: ${cause}`);
     lease.isLost = error.reason === 'LEASE_LOST';
-    if (lease.isLost) lease.cancellation.abort(error);
+    if (lease.isLost) lease.cancel(error);
   }
 }

@@ -5,7 +5,7 @@ import type { Connection } from './connection';
 import { AlmadiaError, refusal } from './errors';
 import * as pb from './generated/v1';
 import { between, COMPRESSION, checkOptions, TEXT, TIMER_MS_MAX } from './options';
-import { type Leased, Queue, settlement, TRANSACTION, type Tracked } from './queue';
+import { awaitOutput, type Leased, Queue, settlement, TRANSACTION, type Tracked } from './queue';
 import { batchOf, type Compression, type Data, dueTimeOf, messageOf, type SendOptions, sizeOf } from './records';
 
 // These answers to a commit hold for its earlier attempts too.
@@ -123,6 +123,7 @@ export class Transaction {
     try {
       result = await work(transaction);
       transaction.isOver = true;
+      if (transaction.accepted.size > 0) await transaction.awaitOutput(connection);
       deadline = connection.deadline();
       queueReceipts = await transaction.hold(connection, await staging.flush(deadline), deadline);
     } catch (error) {
@@ -178,12 +179,22 @@ export class Transaction {
     return { id: this.id, note: this.note };
   }
 
+  /** The failed records are none of this transaction's, which is aborted. */
+  private async awaitOutput({ ledger }: Connection): Promise<void> {
+    try {
+      await awaitOutput([...this.accepted.values()], ledger);
+    } catch (error) {
+      throw error instanceof AlmadiaError ? error.withOutcome(false) : error;
+    }
+  }
+
   /** Returns the receipts of the accepts. It comes last, so that an earlier abort leaves the leases as they are. */
   private async hold(connection: Connection, transaction: Buffer, deadline: number): Promise<Buffer[]> {
-    if ([...this.accepted.values()].some((record) => record[TRANSACTION]?.isOverdue))
-      throw refusal('The job exceeded its time limit, so its worker has released it', 'LEASE_LOST', {}, 'ABORTED');
+    const accepted = [...this.accepted.values()];
+    if (accepted.some((record) => record[TRANSACTION]?.isCancelled))
+      throw refusal('The worker has cancelled the handler, so its job cannot be accepted', 'LEASE_LOST', {}, 'ABORTED');
     const receipts: Buffer[] = [];
-    for (let rest = [...this.accepted.values()]; rest.length > 0; ) {
+    for (let rest = accepted; rest.length > 0; ) {
       const [{ group, topic }] = rest;
       const isOfQueue = (record: Tracked) => record.group === group && record.topic === topic;
       const accepts = rest.filter(isOfQueue).map((record) => settlement(record, 'ACCEPT'));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs a handler for each record of a queue. One Receive is in flight, and none while a last delivery is held.
+// Runs a handler for each record of a queue. One Receive is in flight, and none while an isolated job is held.
 import { setImmediate as turn } from 'node:timers/promises';
 import { types } from 'node:util';
 import { Bell } from './bell';
@@ -7,20 +7,23 @@ import type { Connection } from './connection';
 import { AlmadiaError, make } from './errors';
 import * as pb from './generated/v1';
 import { type Job, Lease } from './job';
+import { senders } from './ledger';
 import { Outage, reasonOf, traceOf } from './log';
 import { between, COUNT, checkOptions, DURATION, FLAG, TEXT, TIMER_MS_MAX } from './options';
-import { CALL_RECORDS_MAX, type Queue, settlement } from './queue';
+import { CALL_RECORDS_MAX, failedOutputOf, type Queue, settlement } from './queue';
 import { DELIVER_AT } from './records';
 import { REPEAT_MS, Settler } from './settler';
 
 // A stopping worker waits for its poll. Cancelling it could lose an answer, which costs the records a lease period and a delivery.
 const POLL_MS = 1_000;
 const POLL_UNTIL_EMPTY_MS = 200;
-// A busy worker lets a last delivery wait for it this long, and then asks again.
+// A busy worker lets an isolated job wait for it this long, and then asks again.
 const YIELD_MS = 1_000;
 const RENEWALS_PER_LEASE = 3;
 // A cancelled handler has this long to end, and a stopping worker this long for its last calls.
 const GRACE_MS = 3_000;
+// With both graces, a stop ends before Kubernetes kills the process after 30 s.
+const STOP_MS = 20_000;
 // Clocks may differ by less.
 const EARLY_MS = 60_000;
 
@@ -31,9 +34,9 @@ export interface WorkerOptions {
   idleTimeoutMs?: number;
   /** Stops the worker when all jobs of the queue are finished. Those that wait for a retry or their time keep it running. */
   untilEmpty?: boolean;
-  /** After this time the job's signal aborts, and the job is released. There is no limit by default. */
+  /** After this time the job's signal aborts. The job is released when its handler has ended, or 3 s later. No limit by default. */
   jobTimeoutMs?: number;
-  /** How long a stop waits for handlers before it aborts their signals; 30 s by default. */
+  /** How long a stop waits for handlers before it aborts their signals; 20 s by default. */
   stopTimeoutMs?: number;
   /** The holder that the console shows for its jobs. The default has the host and the process id. */
   name?: string;
@@ -49,9 +52,11 @@ export class Worker {
   /** From the Receive until the settlement is answered. */
   private readonly held = new Set<Lease>();
   private readonly running = new Set<Lease>();
-  /** Handlers that have ignored their time limit. They keep their slots, but must not keep last deliveries away for ever. */
+  /** Their handlers have returned, and their accepts wait for the output. They need no slots. */
+  private readonly finishing = new Set<Lease>();
+  /** Handlers that have ignored their time limit. They keep their slots, but must not keep isolated jobs away for ever. */
   private readonly hung = new Set<Lease>();
-  private lastDelivery?: Lease;
+  private holdsIsolated = false;
   private yieldEnd = 0;
   private busyTime = 0;
   private isStopped = false;
@@ -86,7 +91,7 @@ export class Worker {
     connection.children.add(this);
   }
 
-  /** Works until the worker is stopped, also through outages. After a final error it stops, and throws that error. */
+  /** Works until the worker is stopped, and waits for brokers that are down. After a final error it stops, and throws that error. */
   async run(): Promise<void> {
     if (this.ended) throw new Error('a worker runs only once: create another');
     this.ended = this.work();
@@ -117,8 +122,8 @@ export class Worker {
     const receiving = this.receiveAll().catch((error) => this.isStopped || this.fail(error));
     await this.stopping.until(() => this.isStopped);
     const lastPoll = setTimeout(() => this.polling.abort(), POLL_MS + GRACE_MS);
-    const stopEnd = performance.now() + (this.options.stopTimeoutMs ?? 30_000);
-    if (!(await this.changes.until(() => this.running.size === 0, stopEnd))) await this.interrupt();
+    const stopEnd = performance.now() + (this.options.stopTimeoutMs ?? STOP_MS);
+    if (!(await this.changes.until(() => this.isWorkOver, stopEnd))) await this.interrupt();
     await receiving;
     clearTimeout(lastPoll);
     await this.changes.until(() => this.settler.isIdle, Math.max(stopEnd, performance.now() + GRACE_MS));
@@ -130,22 +135,30 @@ export class Worker {
   /** The job of a handler that does not end is not given back: it would run beside its next delivery at once. */
   private async interrupt(): Promise<void> {
     for (const lease of this.running) {
-      if (lease.transaction.isOverdue) continue;
+      if (lease.overdue) continue;
       clearTimeout(lease.limit);
       lease.isInterrupted = true;
-      lease.cancellation.abort(cancellation('AbortError', 'The worker is stopping'));
+      lease.cancel(cancellation('AbortError', 'The worker is stopping'));
     }
-    await this.changes.until(() => this.running.size === 0, performance.now() + GRACE_MS);
+    await this.changes.until(() => this.isWorkOver, performance.now() + GRACE_MS);
+    for (const lease of this.finishing) {
+      this.connection.log.warn(`The worker stops before the output of the job at ${lease.name} is stored. The job comes again`);
+      this.settle(lease, settlement(lease.record, 'RETURN'));
+    }
     for (const lease of this.running) {
+      if (lease.overdue) continue;
       lease.stopTimers();
-      if (lease.isInterrupted)
-        this.connection.log.warn(`The handler at ${lease.name} ignores job.signal. The job comes again when its lease expires`);
+      this.connection.log.warn(`The handler at ${lease.name} ignores job.signal. The job comes again when its lease expires`);
     }
   }
 
   private fail(error: unknown): void {
     this.failure ??= { error };
     this.stop();
+  }
+
+  private get isWorkOver(): boolean {
+    return this.running.size === 0 && this.finishing.size === 0;
   }
 
   private get isBusy(): boolean {
@@ -161,7 +174,7 @@ export class Worker {
     this.busyTime = performance.now();
     while (!this.isStopped) {
       const yieldMs = this.yieldEnd - performance.now();
-      const count = this.isBusy && (this.lastDelivery || yieldMs > 0) ? 0 : this.idleSlots();
+      const count = this.isBusy && (this.holdsIsolated || yieldMs > 0) ? 0 : this.idleSlots();
       if (count > 0) await this.receive(count);
       else await this.changes.wait(yieldMs > 0 ? yieldMs : Infinity);
       await turn(); // Handlers that end together share the next call.
@@ -171,21 +184,22 @@ export class Worker {
   private async receive(maxRecords: number): Promise<void> {
     const { name, untilEmpty, idleTimeoutMs = Infinity } = this.options;
     const request = { maxRecords, maxWaitMs: untilEmpty ? POLL_UNTIL_EMPTY_MS : POLL_MS, busy: this.isBusy, worker: name };
-    [this.lastDelivery, this.yieldEnd] = [undefined, 0];
+    [this.holdsIsolated, this.yieldEnd] = [false, 0];
     const onFailure = (error: AlmadiaError) => this.outage.fail(error);
     const answer = await this.queue
       .poll(request, { signal: this.polling.signal, isWanted: () => !this.isStopped, onFailure })
       .catch((error) => {
-        // If no broker has ever answered, the address is probably wrong.
-        if (!(error instanceof AlmadiaError && error.isTemporary && this.connection.hasAnswered)) throw error;
+        // A worker that ends by itself does not wait for brokers that have never answered.
+        const mayWait = this.connection.hasAnswered || (!untilEmpty && idleTimeoutMs === Infinity);
+        if (!(error instanceof AlmadiaError && error.isTemporary && mayWait)) throw error;
       });
     if (!answer) return void (await this.stopping.until(() => this.isStopped, performance.now() + REPEAT_MS));
     this.outage.end();
     for (const record of answer.records) {
-      const lease = new Lease(record, this.connection.log);
+      const lease = new Lease(record, this.connection.log, this.connection.ledger.mark);
       if (record.headers.length > 0 && record.deliveryCount === 1 && !this.hasWarnedOfTime) this.checkTime(lease);
       this.held.add(lease);
-      if (record.isLastDelivery) this.lastDelivery = lease;
+      this.holdsIsolated ||= record.isIsolated;
       if (this.isStopped) this.settler.submit(lease, settlement(record, 'RETURN'));
       else this.handle(lease).catch((error) => this.fail(error));
     }
@@ -213,25 +227,47 @@ export class Worker {
     this.running.add(lease);
     let failure: { error: unknown } | undefined;
     try {
-      if (types.isGeneratorObject(await this.handler(lease.job)))
+      if (types.isGeneratorObject(await senders.run(lease, this.handler, lease.job)))
         throw new TypeError('the handler returned a generator, which nothing runs: loop over it in the handler');
     } catch (error) {
       failure = { error };
     }
-    lease.stopTimers();
+    clearTimeout(lease.limit);
     lease.hasEnded = true;
     this.running.delete(lease);
-    this.hung.delete(lease);
     this.busyTime = performance.now();
-    if (!transaction.isOverdue) this.settle(lease, lease.choice ?? endOf(lease, failure));
-    this.changes.ring();
     if (failure && !isCancellation(failure.error, lease))
       this.connection.log.warn(`The handler failed at ${lease.name}: ${traceOf(failure.error)}`);
+    this.changes.ring();
+    // The job of a hung handler is released already.
+    if (this.hung.delete(lease)) return;
+    const end = endOf(lease, failure);
+    if (end.action === pb.SettleAction.SETTLE_ACTION_ACCEPT && transaction.state !== 'committed') await this.accept(lease, end);
+    else this.settle(lease, end);
+  }
+
+  /** Output is part of the work. The lease is renewed until it is stored. */
+  private async accept(lease: Lease, accept: pb.Settlement): Promise<void> {
+    const { ledger, log } = this.connection;
+    const { mark } = ledger;
+    if (!ledger.isSettled(mark)) {
+      this.finishing.add(lease);
+      await ledger.settled(mark);
+      if (!this.finishing.has(lease)) return;
+    }
+    const failure = failedOutputOf(lease.job, ledger, mark);
+    if (failure) log.warn(`The output of the job at ${lease.name} has failed, so the job is released: ${reasonOf(failure.error)}`);
+    this.settle(lease, failure ? settlement(lease.record, 'RELEASE', { reason: reasonOf(failure.error) }) : accept);
   }
 
   private settle(lease: Lease, what: pb.Settlement): void {
+    lease.stopTimers();
+    // The job comes again, so no flush needs to report the records that its handler has failed to store.
+    if (what.action === pb.SettleAction.SETTLE_ACTION_RELEASE)
+      this.connection.ledger.markSeen(lease.firstMark, ({ sender }) => sender === lease);
     if (lease.transaction.state === 'committed') this.letGo(lease);
     else this.settler.submit(lease, what);
+    if (this.finishing.delete(lease)) this.changes.ring();
   }
 
   private letGo(lease: Lease): void {
@@ -239,17 +275,16 @@ export class Worker {
     this.changes.ring();
   }
 
+  /** The job keeps its lease for the grace, so that its next delivery does not run beside a handler that is about to end. */
   private expire(lease: Lease, limitMs: number): void {
-    const reason = `The job exceeded its time limit of ${limitMs / 1000} s`;
-    lease.stopTimers();
-    lease.transaction.isOverdue = true;
-    this.settle(lease, settlement(lease.record, 'RELEASE', { reason }));
+    lease.overdue = `The job exceeded its time limit of ${limitMs / 1000} s`;
     lease.limit = setTimeout(() => this.loseSlot(lease), GRACE_MS);
-    lease.cancellation.abort(cancellation('TimeoutError', reason));
-    this.connection.log.warn(`${reason} at ${lease.name}`);
+    lease.cancel(cancellation('TimeoutError', lease.overdue));
+    this.connection.log.warn(`${lease.overdue} at ${lease.name}`);
   }
 
   private loseSlot(lease: Lease): void {
+    this.settle(lease, endOf(lease));
     this.running.delete(lease);
     this.hung.add(lease);
     this.changes.ring();
@@ -266,14 +301,16 @@ function cancellation(name: string, message: string): Error {
 }
 
 /** Whether the handler has only passed on the abort of its signal. */
-function isCancellation(error: unknown, { cancellation: { signal } }: Lease): boolean {
+function isCancellation(error: unknown, { job: { signal } }: Lease): boolean {
   return signal.aborted && (error === signal.reason || (error as Error | undefined)?.name === 'AbortError');
 }
 
-/** An interrupted handler may return without having done its work, so its job is never accepted. */
-function endOf({ record, isInterrupted, isLost, hasTakenSignal, transaction }: Lease, failure?: { error: unknown }): pb.Settlement {
+/** A cancelled handler may return without having done its work, so its job is never accepted. */
+function endOf({ record, overdue, choice, isInterrupted, isLost, transaction }: Lease, failure?: { error: unknown }): pb.Settlement {
+  if (overdue) return settlement(record, 'RELEASE', { reason: overdue });
+  if (choice) return choice;
   if (isInterrupted) return settlement(record, 'RETURN');
   if (failure) return settlement(record, 'RELEASE', { reason: reasonOf(failure.error) });
   if (transaction.state === 'open') return settlement(record, 'RELEASE', { reason: 'its transaction was not committed' });
-  return settlement(record, isLost && hasTakenSignal ? 'RETURN' : 'ACCEPT');
+  return settlement(record, isLost ? 'RETURN' : 'ACCEPT');
 }

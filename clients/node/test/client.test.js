@@ -19,7 +19,7 @@ const range = (count) => [...Array(count).keys()];
 
 async function fill(topic, count, options) {
   const producer = client.producer();
-  for (const number of range(count)) await producer.send(topic, String(number), options);
+  for (const number of range(count)) await producer.sendBuffered(topic, String(number), options);
   await producer.close();
 }
 
@@ -80,7 +80,8 @@ test('a producer goes on after a partition has forgotten it', async () => {
   await client.createTopic('busy', { partitions: 2 });
   const producer = client.producer();
   const send = async (start) => {
-    for (const n of range(40)) await producer.send('busy', String(start + n), n % 2 ? { key: String(n) } : { partition: (n >> 1) % 2 });
+    for (const n of range(40))
+      await producer.sendBuffered('busy', String(start + n), n % 2 ? { key: String(n) } : { partition: (n >> 1) % 2 });
     await producer.flush();
   };
   await send(0);
@@ -174,7 +175,11 @@ test('closing a client ends the loops that wait', async () => {
 
 test('nothing was applied where nobody listens', async () => {
   const lonely = new Client(await closedPort(), { timeoutMs: 1000, logger: { warn() {} } });
-  for (const attempt of [() => lonely.producer().send('t', ''), () => lonely.consumer('g', 't'), () => lonely.getTopic('t')])
+  for (const attempt of [
+    () => lonely.producer().send('t', ''),
+    () => lonely.consumer('g', 't', { idleTimeoutMs: 1 }),
+    () => lonely.getTopic('t'),
+  ])
     await assert.rejects(attempt, (error) => error instanceof UnavailableError && error.outcome === 'NOT_APPLIED');
   await lonely.close();
 });

@@ -103,7 +103,7 @@ test('closing a client commits nothing if a record that it has produced is lost'
   await Promise.all([fill(client, 'lossy', range(2)), client.createTopic('lossy-out', { compacted: true })]);
   const records = (await other.consumer('lossy', 'lossy')).batches({ maxRecords: 1 });
   await records.next();
-  await other.send('lossy-out', 'no key');
+  await other.sendBuffered('lossy-out', 'no key');
   await assert.rejects(other.close(), { reason: 'KEY_REQUIRED' });
   assert.equal(await nextOffset(client, 'lossy'), 0);
 });
@@ -166,13 +166,10 @@ test('a close warns of a lost partition, and runs its callback', async (context)
   assert.match(client.warnings.join('\n'), /closes after it has lost t\/0/);
 });
 
-test('a close that fails does not hide the error of a handler', async (context) => {
+test('a close that fails does not hide the error that ends run', async (context) => {
   const client = clientFor(context, broker.server);
   await fill(client, 'hidden', range(1));
-  const consumer = await client.consumer('hidden', 'hidden', { onRevoke: () => assert.fail('in the close') });
-  await assert.rejects(
-    consumer.run(() => assert.fail('in the handler')),
-    /in the handler/,
-  );
+  const callbacks = { onAssign: () => assert.fail('in onAssign'), onRevoke: () => assert.fail('in the close') };
+  await assert.rejects((await client.consumer('hidden', 'hidden', callbacks)).run(String), /in onAssign/);
   assert.match(client.warnings.join('\n'), /has failed to close.*in the close/);
 });

@@ -56,6 +56,7 @@ test('a value that would have no effect, or a wrong one, is refused', async (con
     [/delayMs must be/, () => client.queue('g', 't').postpone({ lease: '' }, {})],
     [/true or false/, () => client.consumer('g', 't', { autoCommit: 'false' })],
     [/leave out autoCommit/, () => client.consumer('g', 't', { autoCommit: false, exactlyOnce: true })],
+    [/stallLimitMs must be/, () => client.consumer('g', 't', { stallLimitMs: -1 })],
     [/paused cannot be/, () => client.updateQueueGroup('g', { config: { paused: 'false' } })],
     [/retentionTimeMs cannot be/, () => client.createTopic('t', { config: { retentionTimeMs: '7d' } })],
     [/is undefined/, () => client.updateTopic('t', { config: { retentionTimeMs: undefined } })],
@@ -81,7 +82,16 @@ test('all that the package returns can be written as JSON', async (context) => {
   const client = clientFor(context, broker.server);
   const [topic, group] = [await client.createTopic('json'), await client.createQueueGroup('json', 'json')];
   const delivery = await client.send('json', 'x', { timestampMs: 1 });
-  const things = [client, group, client.producer(), delivery, JSON.stringify(delivery), await delivery.result(), await client.listTopics()];
+  const things = [
+    client,
+    group,
+    await client.sendBuffered('json', 'y'),
+    client.producer(),
+    delivery,
+    JSON.stringify(delivery),
+    await delivery.result(),
+    await client.listTopics(),
+  ];
   things.push(await client.listQueueGroups(), await client.consumer('json-readers', 'json'), await client.reader('json'));
   const worker = client.worker('json', 'json', (job) => things.push(job), { untilEmpty: true });
   await worker.run();

@@ -188,7 +188,7 @@ test('sends and calls have one deadline, also in a line or without a token', asy
   const results = await Promise.all(range(1000).map(() => reasonOf(client.send('t', 'x'))));
   assert.ok(results.every((result) => /^(UNAVAILABLE|DEADLINE_EXCEEDED) NOT_APPLIED$/.test(result)));
   const stuck = clientFor(context, await closedPort(), { timeoutMs: 300, tls: true, token: () => new Promise(() => {}) });
-  for (const attempt of [() => stuck.listTopics(), () => stuck.send('t', ''), () => stuck.consumer('g', 't')])
+  for (const attempt of [() => stuck.listTopics(), () => stuck.send('t', ''), () => stuck.consumer('g', 't', { idleTimeoutMs: 1 })])
     await assert.rejects(attempt, { name: 'UnavailableError' });
 });
 
@@ -250,20 +250,58 @@ test('a delay that no group honours fails its transaction', async (context) => {
   await assert.rejects(client.transaction(work), { reason: 'INVALID_ARGUMENT', outcome: 'NOT_APPLIED' });
 });
 
-test('a process that ends flushes its records, or says which it loses', async (context) => {
+test('a process that ends flushes its records, or says which it loses and exits with 1', async (context) => {
   const client = clientFor(context, broker.server);
   await client.createTopic('exit-keyed', { compacted: true });
   const run = async (body) => {
     const program = `const client = new (require('almadia').Client)(process.argv[1]); (async () => { ${body} })()`;
-    return (await promisify(execFile)(process.execPath, ['-e', program, broker.server], { cwd: __dirname })).stderr;
+    const ended = promisify(execFile)(process.execPath, ['-e', program, broker.server], { cwd: __dirname });
+    const { code = 0, stderr } = await ended.catch((error) => error);
+    return `${code} ${stderr}`;
   };
-  const [ended, exited] = await Promise.all([
-    run("client.send('exit', 'x'); client.send('exit-keyed', 'x')"),
-    run("await client.send('exit-early', 'x'); process.exit()"),
-  ]);
-  assert.deepEqual(await valuesOf(client, 'exit'), ['x']);
-  assert.match(ended, /1 records for 'exit-keyed' were refused.*KEY_REQUIRED/);
-  assert.match(exited, /1 records for 'exit-early' may be lost/);
+  assert.match(
+    await run("client.send('exit-keyed', 'x'); client.send('exit', 'x')"),
+    /^1 [\s\S]*'exit-keyed' have failed unseen.*KEY_REQUIRED/,
+  );
+  assert.match(await run("await client.sendBuffered('exit-early', 'x'); process.exit(0)"), /^1 .*1 records for 'exit-early' may be lost/);
+  assert.match(await run("client.send('exit-early', 'x'); process.exit(7)"), /^7 .*1 records for 'exit-early' may be lost/);
+  assert.match(await run("client.send('exit-keyed', 'x').catch(() => {})"), /^0 /);
+  assert.equal(await run("for (const value of 'yz') await client.send('exit', value); process.exit(0)"), '0 ');
+  assert.deepEqual(await valuesOf(client, 'exit'), ['x', 'y', 'z']);
+});
+
+test('an awaited send gives the place of its stored record, in the order of the calls', async (context) => {
+  const client = clientFor(context, broker.server);
+  const sent = await Promise.all(range(50).map((n) => client.send('awaited', String(n), { key: 'k' })));
+  assert.deepEqual(await valuesOf(client, 'awaited'), range(50).map(String));
+  const places = range(50).map((offset) => ({ partition: 0, offset, isDuplicate: false }));
+  assert.deepEqual([sent.map((each) => ({ ...each })), await Promise.all(sent.map((each) => each.result()))], [places, places]);
+});
+
+test('flush throws a failure once, unless the program has seen that very record fail', async (context) => {
+  const client = clientFor(context, broker.server);
+  await client.createTopic('unseen', { compacted: true });
+  const producer = client.producer();
+  const [watched] = await Promise.all(range(2).map(() => producer.sendBuffered('unseen', 'no key')));
+  await assert.rejects(watched.result(), { reason: 'KEY_REQUIRED' });
+  await client.producer().flush();
+  await assert.rejects(client.flush(), { reason: 'KEY_REQUIRED' });
+  producer.send('unseen', 'no key').catch(() => {});
+  await Promise.all([client.flush(), producer.flush()]);
+  for (const send of [producer.send, producer.sendBuffered]) {
+    send.call(producer, 'unseen', 5);
+    await assert.rejects(producer.flush(), /value must be/);
+  }
+  await client.warned(/A record for 'unseen' was not sent: TypeError/);
+  await client.close();
+});
+
+test('more failures than the client keeps still fail its flush', async (context) => {
+  const client = clientFor(context, broker.server);
+  client.send('t', 5);
+  for (const _ of range(10_001)) client.send('t', undefined).catch(() => {});
+  await assert.rejects(client.flush(), TypeError);
+  await client.flush();
 });
 
 test('the client lets go of an idle producer, and still flushes and closes it', async (context) => {
@@ -272,7 +310,7 @@ test('the client lets go of an idle producer, and still flushes and closes it', 
   const sent = stored(producer.send('t', 'x'));
   const stream = await open();
   await Promise.all([stream.ack(), sent, once(stream.call, 'cancelled')]);
-  assert.equal(client.connection.children.size, 0);
+  assert.equal(client.connection.ledger.sources.size, 0);
   const later = stored(producer.send('t', 'y'));
   await Promise.all([client.close(), open().then((next) => next.ack()), later]);
   await assert.rejects(unused.send('t', 'z'), /the producer is closed/);
@@ -289,6 +327,6 @@ test('the error on a full connection names the limit', async (context) => {
     await stream.arrival(Infinity);
   }
   client.connection.timeoutMs = 200;
-  for (const attempt of [() => client.send('t', ''), () => client.getTopic('t'), () => client.consumer('g', 't')])
+  for (const attempt of [() => client.send('t', ''), () => client.getTopic('t'), () => client.consumer('g', 't', { idleTimeoutMs: 1 })])
     await assert.rejects(attempt, { name: 'UnavailableError', advice: /has 10 streams open .* max-calls-per-connection/ });
 });

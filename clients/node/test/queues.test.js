@@ -32,7 +32,7 @@ const test = (rule, body) =>
 
 async function fill(count) {
   const producer = client.producer();
-  for (let number = 0; number < count; number++) await producer.send(name, String(number));
+  for (let number = 0; number < count; number++) await producer.sendBuffered(name, String(number));
   await producer.close();
 }
 
@@ -135,7 +135,7 @@ test('a worker leases only for its slots, and closing its client finishes them',
   const handle = async ({ offset, value }) => {
     if (offset === 2) events.emit('full');
     await mayEnd;
-    await (await producer.send(out, value)).result();
+    await producer.send(out, value);
   };
   const running = other.worker(name, name, handle, { concurrency: 3 }).run();
   await once(events, 'full');

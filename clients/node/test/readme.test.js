@@ -56,7 +56,13 @@ testBlock('console.log(record.offset', 'the first program reads what it sends', 
   await assert.rejects(run({ console: { log } }), { message: '0 paid' });
 });
 
-testBlock('delivery.result();   // it is stored', 'a result says where the record is stored', async ({ client, run }) => {
+testBlock('producer.sendBuffered(', 'a bulk writer has stored its records after the close', async ({ client, run }) => {
+  await orders(client, 0);
+  await run({ rows: range(100).map((id) => ({ id: 'k', text: String(id) })) });
+  assert.deepEqual(await valuesOf(client, 'orders'), range(100).map(String));
+});
+
+testBlock("headers: { trace: '1' }", 'a send says where the record is stored', async ({ client, run }) => {
   await orders(client, 1);
   assert.deepEqual(await run({ buffer: Buffer.of(7) }, 'return [partition, offset, isDuplicate]'), [0, 1, false]);
   const { key, value, headers } = (await recordsOf(client, 'orders'))[1];
@@ -80,6 +86,18 @@ testBlock('consumer.batches(', 'a failed bulk insert loses nothing', async ({ cl
   await assert.rejects(run({ insertAll }), /crash/);
   assert.ok(inserted <= 500);
   assert.equal(await committed(client, 'archive'), inserted);
+});
+
+testBlock('consumer.run(', 'a handler gets a failed record again, and its output is stored', async ({ client, run, terminate }) => {
+  await orders(client, 2);
+  let calls = 0;
+  function label(value) {
+    if (++calls === 1) throw new Error('the printer is down');
+    if (calls === 3) terminate();
+    return value;
+  }
+  await run({ label });
+  assert.deepEqual([await valuesOf(client, 'labels'), await committed(client, 'shipping')], [['0', '1'], 2]);
 });
 
 testBlock('autoCommit: false', 'the rest is committed after the loop', async ({ client, run }) => {
@@ -106,7 +124,7 @@ testBlock("transaction.send('debits'", 'a transaction and an exactly-once consum
 
 testBlock('job.postpone(', 'a worker accepts, retries, rejects and postpones', async ({ client, run, terminate }) => {
   await client.createTopic('jobs');
-  await (await client.send('jobs', null)).result();
+  await client.send('jobs', null);
   await fill(client, 'jobs', ['busy']);
   const mails = [];
   let asked = 0;

@@ -7,6 +7,7 @@ const { promisify } = require('node:util');
 const grpc = require('@grpc/grpc-js');
 const { Client } = require('almadia');
 const { startBroker } = require('almadia/testing');
+const { GetGroupRequest, GroupServiceService } = require('almadia/v1');
 
 const HANG_MS = 120_000;
 
@@ -70,10 +71,16 @@ async function recordsOf(client, topic) {
 
 const valuesOf = async (client, topic) => (await recordsOf(client, topic)).map(({ value }) => String(value).trim());
 
+/** The committed offsets of a group that reads one topic, in the order of the partitions. */
+async function committedOf(client, name) {
+  const { group } = await client.call(GroupServiceService.getGroup, GetGroupRequest.create({ group: name }));
+  return group.partitions.sort((a, b) => a.source.partition - b.source.partition).map((each) => Number(each.committedOffset ?? 0));
+}
+
 async function fill(client, topic, values, options) {
   const producer = client.producer();
-  for (const value of values) await producer.send(topic, String(value), options);
+  for (const value of values) await producer.sendBuffered(topic, String(value), options);
   await producer.close();
 }
 
-module.exports = { clientFor, closedPort, fakeServer, fill, range, recordsOf, sharedBroker, statusOf, test, valuesOf };
+module.exports = { clientFor, closedPort, committedOf, fakeServer, fill, range, recordsOf, sharedBroker, statusOf, test, valuesOf };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Last deliveries, time limits, stops and outages, on a broker whose answers the test gives.
+// Isolated jobs, time limits, stops and outages, on a broker whose answers the test gives.
 const assert = require('node:assert/strict');
 const { EventEmitter, once } = require('node:events');
 const pb = require('almadia/v1');
@@ -14,7 +14,9 @@ function scriptOf(fake) {
     /** Answers the next Receive with leases or an empty reason. Returns its request. */
     async receive(answer, leaseMs = 600_000) {
       const [{ request }, reply] = await fake.next('receive');
-      const records = Array.isArray(answer) ? answer.map((lease) => ({ lease, lastDelivery: lease === 'last' })) : [];
+      const records = Array.isArray(answer)
+        ? answer.map((lease) => ({ lease, lastDelivery: lease.startsWith('last'), isolated: lease === 'last' }))
+        : [];
       reply(null, pb.ReceiveResponse.create({ records, leaseMs, emptyReason: pb.QueueEmptyReason[`QUEUE_EMPTY_REASON_${answer}`] }));
       return request;
     },
@@ -48,7 +50,7 @@ async function scripted(context, handler, options, clientOptions) {
   return { fake, client, worker, running: worker.run(), ...scriptOf(fake) };
 }
 
-test('a last delivery runs alone', async (context) => {
+test('an isolated job runs alone', async (context) => {
   const [events, seen] = [new EventEmitter(), []];
   const handle = (job) => seen.push(job.isLastDelivery) && once(events, job.lease);
   const { fake, running, receive, settle } = await scripted(context, handle, { concurrency: 8 });
@@ -63,7 +65,9 @@ test('a last delivery runs alone', async (context) => {
     isBusy = request.busy;
     reply(
       null,
-      pb.ReceiveResponse.create(isBusy ? { emptyReason: 5 } : { records: [{ lease: 'last', lastDelivery: true }], leaseMs: 150 }),
+      pb.ReceiveResponse.create(
+        isBusy ? { emptyReason: 5 } : { records: [{ lease: 'last', lastDelivery: true, isolated: true }], leaseMs: 150 },
+      ),
     );
   }
   const polls = fake.count.receive;
@@ -72,6 +76,17 @@ test('a last delivery runs alone', async (context) => {
   while ((await settle(() => assert.equal(fake.count.receive, polls))) !== 'ACCEPT last');
   await Promise.all([receive('CAUGHT_UP'), running]);
   assert.deepEqual(seen, [false, true]);
+});
+
+test('a last delivery that is not isolated leaves the other slots at work', async (context) => {
+  const events = new EventEmitter();
+  const handle = (job) => job.lease === 'quick' || once(events, 'end');
+  const { running, receive, settle, finish } = await scripted(context, handle, { concurrency: 2 });
+  await receive(['last-but-harmless']);
+  await receive(['quick']);
+  assert.equal(await settle(), 'ACCEPT quick');
+  events.emit('end');
+  await Promise.all([settle(), finish(running)]);
 });
 
 test('untilEmpty goes on while jobs wait', async (context) => {
@@ -116,7 +131,19 @@ test('a job is released at its time limit, and its handler settles nothing more'
   assert.equal(fake.count.settle, 1);
 });
 
-test('a hung handler keeps its slot but no last delivery away, and the last slot ends the worker', async (context) => {
+test('a job past its time limit keeps its lease until its handler has ended', async (context) => {
+  const events = new EventEmitter();
+  const { client, running, receive, settle, finish } = await scripted(context, () => once(events, 'end'), { jobTimeoutMs: 1 });
+  await Promise.all([receive(['a'], 90), client.warned(/time limit/)]);
+  let settled = await settle();
+  assert.equal(settled, 'RENEW a');
+  events.emit('end');
+  while (settled === 'RENEW a') settled = await settle();
+  assert.match(settled, /^RELEASE a .*time limit/);
+  await finish(running);
+});
+
+test('a hung handler keeps its slot but no isolated job away, and the last slot ends the worker', async (context) => {
   const { running, receive, settle } = await scripted(context, never, { jobTimeoutMs: 1, concurrency: 2 });
   await Promise.all([receive(['last']), settle()]);
   const { maxRecords, busy } = await receive(['b']);
@@ -159,9 +186,15 @@ test('a worker and its accept outlast an outage, with a line at each end', async
   assert.match(client.warnings.join('\n'), /^.*is reconnecting.*\n.*is connected again.*$/);
 });
 
-test('a worker fails if no broker has ever answered', async (context) => {
-  const client = clientFor(context, await closedPort(), { timeoutMs: 200 });
-  await assert.rejects(client.worker('g', 't', String).run(), { name: 'UnavailableError' });
+test('a worker waits for a broker that is not up yet, unless it is to end by itself', async (context) => {
+  const address = await closedPort();
+  const client = clientFor(context, address, { timeoutMs: 2000 });
+  const worker = client.worker('g', 't', () => worker.stop());
+  const running = worker.run();
+  for (const options of [{ untilEmpty: true }, { idleTimeoutMs: 1 }])
+    await assert.rejects(client.worker('g', 't', String, options).run(), { name: 'UnavailableError' });
+  const { receive, settle } = scriptOf(await fakeServer(context, pb.QueueServiceService, CALLS, address));
+  assert.deepEqual((await Promise.all([settle(), receive(['a']), running]))[0], 'ACCEPT a');
 });
 
 const GENERATORS = [function* () {}, async function* () {}];
@@ -222,7 +255,7 @@ test('jobs that come before their time get one warning', async (context) => {
   await finish(running);
 });
 
-test('a handler that never takes its signal accepts late when its lease is lost', async (context) => {
+test('a handler whose lease is lost accepts nothing, although it never looks at its signal', async (context) => {
   const { fake, client, running, receive, finish } = await scripted(context, () => client.warned(/Could not renew/));
   await receive(['a'], 30);
   let action;
@@ -231,7 +264,7 @@ test('a handler that never takes its signal accepts late when its lease is lost'
     action = pb.SettleAction[request.settlements[0].action];
     reply(null, pb.SettleResponse.create({ results: [{ failure: { code: 10, reason: 'LEASE_LOST' } }] }));
   } while (action === 'SETTLE_ACTION_RENEW');
-  assert.equal(action, 'SETTLE_ACTION_ACCEPT');
+  assert.equal(action, 'SETTLE_ACTION_RETURN');
   await finish(running);
 });
 
