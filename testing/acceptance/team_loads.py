@@ -8,7 +8,6 @@ import functools
 import json
 import socket
 import ssl
-import time
 from typing import Callable
 
 import bulk_clients
@@ -75,18 +74,20 @@ def newcomers(team: Team, number: int) -> None:
 
 
 def jobs(team: Team, number: int) -> None:
-    """Each queue of the topic reaches the same delayed records, and leases the due ones behind them."""
+    """Each queue of the topic leases the same records, and keeps them."""
     queue, partition = divmod(number, team.partitions)
     name, topic = f"{team.name}.jobs-{queue}", f"{team.name}.jobs"
     if not queue:
-        later = {"key": "almadia-deliver-at", "value": encoded(b"%d" % (1000 * (time.time() + 86_400)))}
-        write(team, "jobs", partition, [{"headers": [later] if each > 100 else []} for each in range(JOBS_PER_PARTITION, 0, -1)])
+        write(team, "jobs", partition, [{"headers": []} for _ in range(JOBS_PER_PARTITION)])
     if not partition:
         team.call("QueueService/CreateQueueGroup", group=name, topics=[topic], start={"earliest": {}},
-                  config={"scheduled": True, "maxOpen": JOBS_PER_PARTITION, "leaseMs": 3_600_000})
-    answer = team.call("QueueService/Receive", group=name, topic=topic, partitions=[partition], maxRecords=100, maxWaitMs=5_000)
-    if "records" not in answer:
-        raise Refusal(answer.get("advice", f"Receive of {team.name}: {answer}"))
+                  config={"maxOpen": JOBS_PER_PARTITION, "leaseMs": 3_600_000})
+    leased = 0
+    while leased < JOBS_PER_PARTITION:
+        answer = team.call("QueueService/Receive", group=name, topic=topic, partitions=[partition], maxRecords=1_000, maxWaitMs=5_000)
+        if "records" not in answer:
+            raise Refusal(answer.get("advice", f"Receive of {team.name}: {answer}"))
+        leased += len(answer["records"])
 
 
 def topic(team: Team, number: int) -> None:

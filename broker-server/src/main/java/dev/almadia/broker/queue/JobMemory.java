@@ -5,12 +5,13 @@ import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.partition.core.queue.QueueLeader;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.QueueConfig;
 
 /**
  * Counts one lane in {@link Bound#JOBS} for its group's owner, and says how many rows it may have.
- * The lane's lock guards it, except for {@link #openMax}.
+ * The lane's lock guards it, except for {@link #openMax} and {@link #parkedMax}.
  *
  * <p>The rule of fair shares applies twice: among principals, and among the lanes of one. So the
  * largest lanes of the largest principal are the first that open no more rows.
@@ -26,6 +27,9 @@ final class JobMemory implements AutoCloseable {
   private static final int LEADER_ROW_BYTES = 220;
   private static final int KEY_BYTES = 220;
 
+  /** A lane parks more rows only while so much is free. */
+  private static final int PARKING_ROOM_BYTES = 64 << 10;
+
   private final MemoryBounds memory;
   private final FairShares.Holding holding;
   private String owner = Caller.NOBODY;
@@ -33,6 +37,7 @@ final class JobMemory implements AutoCloseable {
 
   // Read without the lane's lock.
   private volatile int rowsMax = Integer.MAX_VALUE;
+  private volatile int parkedMax = QueueLeader.PARKED_MAX;
 
   JobMemory(MemoryBounds memory) {
     this.memory = memory;
@@ -40,18 +45,22 @@ final class JobMemory implements AutoCloseable {
   }
 
   /** The heap of a queue on a replica without a lane. */
-  static long replicaBytes(int rows) {
-    return STATE_BYTES + (long) rows * ROW_BYTES;
+  static long replicaBytes(int rows, long parkedBytes) {
+    return STATE_BYTES + (long) rows * ROW_BYTES + parkedBytes;
   }
 
-  /** Counts the lane's rows, and finds its room for more. */
-  void count(String principal, QueueConfig config, int rows) {
+  /** Counts the lane's open and parked rows, and finds its room for more. */
+  void count(String principal, QueueConfig config, int rows, long parkedBytes) {
     if (!principal.equals(owner)) {
       owner = principal;
       holding.moveTo(principal);
     }
     long rowBytes = ROW_BYTES + LEADER_ROW_BYTES + (config.getKeyOrder() ? KEY_BYTES : 0L);
-    holding.set(STATE_BYTES + LANE_BYTES + rows * rowBytes);
+    holding.set(STATE_BYTES + LANE_BYTES + rows * rowBytes + parkedBytes);
+    parkedMax =
+        parkedBytes == 0 || admits(PARKING_ROOM_BYTES + parkedBytes / 7)
+            ? QueueLeader.PARKED_MAX
+            : OPEN_MIN;
     int wanted = config.getMaxOpen() - rows;
     int room = wanted;
     // A seventh of the lane's size stays free for the owner's other lanes.
@@ -78,6 +87,10 @@ final class JobMemory implements AutoCloseable {
 
   int openMax(QueueConfig config) {
     return Math.min(rowsMax, config.getMaxOpen());
+  }
+
+  int parkedMax() {
+    return parkedMax;
   }
 
   @Override

@@ -234,6 +234,7 @@ final class QueueLane {
         number,
         config,
         memory.openMax(config),
+        Features.isUsed(Feature.PARKED_JOBS, broker.image()) ? memory.parkedMax() : 0,
         Features.isUsed(Feature.ISOLATED_JOBS, broker.image()),
         view.logStartOffset(),
         partition.stableEnd(view),
@@ -290,12 +291,12 @@ final class QueueLane {
   private void countMemory() {
     QueueImage queue = QueueImage.find(broker.image(), group, partition.raftGroupId());
     if (queue != null) {
+      long queueId = queue.start(number).getId();
       memory.count(
           queue.group().getOwner(),
           queue.config(),
-          leader == null
-              ? partition.queues().rowCount(queue.start(number).getId())
-              : leader.rowCount());
+          leader == null ? partition.queues().rowCount(queueId) : leader.rowCount(),
+          partition.queues().parkedBytes(queueId) + (leader == null ? 0 : leader.parkedBytes()));
     }
   }
 
@@ -376,11 +377,12 @@ final class QueueLane {
     countMemory();
     QueueChange change = step.end();
     for (RowRun run : change == null ? List.<RowRun>of() : change.getSteps(0).getRunsList()) {
-      if (run.getState() == RowState.ROW_STATE_UNSPECIFIED) {
+      if (run.getState() == RowState.ROW_STATE_UNSPECIFIED
+          || run.getState() == RowState.ROW_STATE_PARKED) {
         window.drop(
             run.getOffset(),
             run.getOffset() + run.getCount(),
-            read -> queue.isFinished(read.fromOffset(), read.toOffset()));
+            read -> queue.hasPassed(read.fromOffset(), read.toOffset()));
       }
     }
     return change;

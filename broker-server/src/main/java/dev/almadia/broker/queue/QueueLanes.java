@@ -183,8 +183,11 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
       Set<String> led = lanesOf(id).stream().map(lane -> lane.group).collect(Collectors.toSet());
       for (Wanted one : wanted.getOrDefault(id, List.of())) {
         if (!led.contains(one.queue.name())) {
-          int rows = partitions.get(id).queues().rowCount(one.queue.start(one.partition).getId());
-          counted.merge(one.queue.group().getOwner(), JobMemory.replicaBytes(rows), Long::sum);
+          PartitionQueues queues = partitions.get(id).queues();
+          long queueId = one.queue.start(one.partition).getId();
+          long bytes =
+              JobMemory.replicaBytes(queues.rowCount(queueId), queues.parkedBytes(queueId));
+          counted.merge(one.queue.group().getOwner(), bytes, Long::sum);
         }
       }
     }

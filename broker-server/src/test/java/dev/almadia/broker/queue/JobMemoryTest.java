@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
+import dev.almadia.broker.partition.core.queue.QueueLeader;
 import dev.almadia.v1.QueueConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,10 +26,10 @@ class JobMemoryTest {
     JobMemory lane = new JobMemory(memory);
     lanes.add(lane);
     int rows = 0;
-    lane.count(owner, CONFIG, rows);
+    lane.count(owner, CONFIG, rows, 0);
     while (lane.openMax(CONFIG) > rows) {
       rows = lane.openMax(CONFIG);
-      lane.count(owner, CONFIG, rows);
+      lane.count(owner, CONFIG, rows, 0);
     }
     return rows;
   }
@@ -44,6 +45,19 @@ class JobMemoryTest {
 
     lanes.forEach(JobMemory::close);
     assertThat(jobs.used()).isZero();
+  }
+
+  @Test
+  void parkedRowsCountAndStopGrowingBeforeTheShareIsUsedUp() {
+    try (JobMemory lane = new JobMemory(memory)) {
+      long bytes = 0;
+      while (lane.parkedMax() == QueueLeader.PARKED_MAX && bytes < jobs.limit()) {
+        bytes += 1 << 20;
+        lane.count("key:shop", CONFIG, 0, bytes);
+      }
+      assertThat(jobs.used()).isBetween(bytes, jobs.limit());
+      assertThat(lane.parkedMax()).isEqualTo(JobMemory.OPEN_MIN);
+    }
   }
 
   @Test

@@ -49,10 +49,16 @@ public final class PartitionQueues {
     return table.queues();
   }
 
-  /** The number of a queue's applied rows. */
+  /** The number of a queue's applied open rows. */
   public int rowCount(long queueId) {
     QueueState queue = applied().get(queueId);
     return queue == null ? 0 : queue.rowCount();
+  }
+
+  /** The heap of a queue's applied parked rows. */
+  public long parkedBytes(long queueId) {
+    QueueState queue = applied().get(queueId);
+    return queue == null ? 0 : queue.parkedBytes();
   }
 
   /** The applied table. Shard thread only. */

@@ -44,6 +44,7 @@ final class ConnectRoute {
     ConnectRoute route = new ConnectRoute(exchange, rpc);
     ByteString message = route.readMessage();
     if (!rpc.schema().isServerStreaming()) {
+      QueueRoutes.endLongPollWithReader(exchange, rpc, message);
       HttpCall.unary(exchange, rpc, message, route::respond, exchange::fail);
     } else if (ResponseStream.reserve(exchange)) {
       route.stream(message, rpcs);

@@ -57,6 +57,9 @@ final class Exchange implements Executor {
   private volatile Caller caller = Caller.ANONYMOUS;
   private volatile Quotas.@Nullable Usage usage;
 
+  // A worker sets it, and the event loop reads it.
+  private volatile boolean needsReader;
+
   /** Guarded by this. */
   private CompletableFuture<?> lastStep = CompletableFuture.completedFuture(true);
 
@@ -156,6 +159,17 @@ final class Exchange implements Executor {
   /** Any thread may call it. */
   boolean holds(FairShares slots) {
     return held.contains(slots);
+  }
+
+  /** Lets the request end as soon as the client has closed its side of the connection. */
+  void endWithReader() {
+    needsReader = true;
+    connection.onLoop(connection::closeIfReaderLeft);
+  }
+
+  /** Any thread may call it. */
+  boolean needsReader() {
+    return needsReader;
   }
 
   /** The authorization header, or else the console's login; null without both. */

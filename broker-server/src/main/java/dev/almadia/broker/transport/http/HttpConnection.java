@@ -332,10 +332,15 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** A half-close looks like a hang-up. Unary calls finish anyway, but a stream might never end. */
-  private void closeIfReaderLeft() {
+  /**
+   * A half-close looks like a hang-up. Unary calls finish anyway, but a stream might never end, and
+   * a long poll would take jobs for nobody.
+   */
+  void closeIfReaderLeft() {
     Exchange current = exchange;
-    if (isInputEnded && current != null && current.holds(capacity.streams)) {
+    if (isInputEnded
+        && current != null
+        && (current.holds(capacity.streams) || current.needsReader())) {
       close();
     }
   }

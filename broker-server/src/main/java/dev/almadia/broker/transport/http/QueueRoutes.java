@@ -3,6 +3,7 @@ package dev.almadia.broker.transport.http;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.codec.text.DecodedJson;
 import dev.almadia.codec.text.RecordJson;
@@ -114,12 +115,27 @@ final class QueueRoutes {
             .setBusy(request.flag("busy", false))
             .addAllPartitions(RecordRoutes.partitions(request))
             .build();
+    endLongPollWithReader(exchange, rpc, wanted.toByteString());
     HttpCall.unary(
         exchange,
         rpc,
         wanted.toByteString(),
         response -> send(JsonMessages.parse(ReceiveResponse.parser(), response), 0, decoding),
         exchange::fail);
+  }
+
+  /** Keeps a Receive that waits from taking jobs for a worker that has gone. */
+  static void endLongPollWithReader(Exchange exchange, Rpc rpc, ByteString request) {
+    if (!rpc.schema().getInputType().equals(ReceiveRequest.getDescriptor())) {
+      return;
+    }
+    try {
+      if (ReceiveRequest.parseFrom(request).getMaxWaitMs() > 0) {
+        exchange.endWithReader();
+      }
+    } catch (InvalidProtocolBufferException e) {
+      return; // The call refuses this request.
+    }
   }
 
   /** Decoded records can be far larger than stored ones, so each Decode's part is sent alone. */

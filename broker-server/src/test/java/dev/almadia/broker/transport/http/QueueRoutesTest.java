@@ -142,6 +142,36 @@ class QueueRoutesTest {
         .contains("\"holder\":\"ann\"", "\"" + "x".repeat(1_000) + "\"");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aClosedLongPollTakesNoJob(boolean isRpc) throws Exception {
+    String name = "left-" + isRpc;
+    String queue = queue(name, ",maxDeliveries:1");
+    try (RawHttp worker = new RawHttp(cluster.broker(1).httpPort())) {
+      if (isRpc) {
+        String request = "{group:%s,topic:%s,worker:ann,maxWaitMs:30000}".formatted(name, name);
+        worker.request(
+            "POST /almadia.v1.QueueService/Receive",
+            ByteString.copyFromUtf8(JsonParser.parseString(request).toString()),
+            RawHttp.JSON);
+      } else {
+        worker.request("POST " + queue + "/receive?wait=30s&worker=ann", ByteString.EMPTY);
+      }
+      await()
+          .until(
+              () ->
+                  rpc("QueueService/GetQueueGroup", "{group:" + name + "}")
+                      .toString()
+                      .contains("\"ann\""));
+
+      // The broker cannot tell this from a close, and the test sees when it has ended the request.
+      assertThat(worker.endOutput().rest()).isEmpty();
+    }
+    call(1, "POST /v1/topics/" + name + "/records", "a");
+
+    assertThat(post(lease(queue) + "/accept").text()).contains("APPLIED");
+  }
+
   @Test
   void aLongReasonLeavesRoomForTheRecordInItsDeadLetter() throws Exception {
     rpc(
@@ -198,7 +228,7 @@ class QueueRoutesTest {
   void theOpenLimitIsExplainedAndLeavesTheClusterHealthy() throws Exception {
     String queue = queue("full", ",maxOpen:1", "a", "b");
 
-    post(lease(queue) + "/release?delay=1h");
+    lease(queue);
 
     assertThat(post(queue + "/receive").text())
         .contains("\"emptyReason\":\"OPEN_LIMIT\",\"advice\":\"");

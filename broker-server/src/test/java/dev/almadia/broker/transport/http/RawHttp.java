@@ -82,7 +82,7 @@ public final class RawHttp implements Closeable {
     return this;
   }
 
-  /** Unlike a close, this also ends a unary call. */
+  /** Unlike a close, this also ends a unary call that is no long poll for jobs. */
   void reset() throws IOException {
     socket.setSoLinger(true, 0);
     socket.close();

@@ -86,6 +86,8 @@ final class EpisodeRun {
       DoubleSupplier seconds,
       Consumer<String> progress) {}
 
+  private static final List<String> CLOCK_FAULTS = List.of("clock", "expired-certificates");
+
   private final Stage stage;
   private final Schedule.Next next;
   private final SplittableRandom random;
@@ -122,7 +124,8 @@ final class EpisodeRun {
               prefix() + kind.name() + "-",
               random.nextLong() >>> 1,
               stage.plan().clientRate(),
-              stage.pace().workloads());
+              stage.pace().workloads(),
+              next.faults().stream().anyMatch(fault -> CLOCK_FAULTS.contains(fault.name())));
       workloads.put(kind.name(), kind.create(context));
     }
   }

@@ -23,6 +23,7 @@ import java.util.function.Supplier;
  * @param seed the source of all random choices
  * @param ratePerSecond operations that its clients begin in a second, at the full pace
  * @param pace the share of that rate that applies now
+ * @param clocksJump whether a fault of the episode moves the clocks of brokers
  */
 public record WorkloadContext(
     SortedMap<Integer, String> addresses,
@@ -34,7 +35,8 @@ public record WorkloadContext(
     String prefix,
     long seed,
     int ratePerSecond,
-    WorkloadPace pace) {
+    WorkloadPace pace,
+    boolean clocksJump) {
   public WorkloadContext {
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
     kafkaAddresses = List.copyOf(kafkaAddresses);
@@ -53,6 +55,7 @@ public record WorkloadContext(
         prefix,
         seed,
         ratePerSecond,
-        pace);
+        pace,
+        clocksJump);
   }
 }

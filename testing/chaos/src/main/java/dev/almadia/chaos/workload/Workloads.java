@@ -175,7 +175,7 @@ public final class Workloads {
         minimums -> minimums.writesAndReads().transactions());
   }
 
-  /** No record waits for a wall clock, because a fault may move those by an hour. */
+  /** No record waits for a wall clock that a fault may move by an hour. */
   private static Workload queues(WorkloadContext context) {
     int rate = context.ratePerSecond();
     return new ClientWorkload(
@@ -187,7 +187,7 @@ public final class Workloads {
             /* groups= */ 2,
             /* workers= */ 2,
             /* trims= */ false,
-            /* delays= */ false),
+            /* delays= */ !context.clocksJump()),
         Minimums::queues);
   }
 

@@ -79,6 +79,7 @@ class MinimumsTest {
         "",
         1,
         1,
-        new WorkloadPace());
+        new WorkloadPace(),
+        /* clocksJump= */ false);
   }
 }

@@ -106,6 +106,8 @@ public final class QueueTableChecks {
     }
     long cursor = queue.getNextOffset();
     if (cursor > view.highWatermark()
+        || queue.getParkedList().stream()
+            .anyMatch(block -> block.getFirstOffset() + block.getCount() > cursor)
         || queue.getRunsList().stream()
             .anyMatch(run -> run.getOffset() + run.getCount() > cursor)) {
       broken.accept("rows < cursor <= end", "queue " + queue.getQueueId() + " is at " + cursor);

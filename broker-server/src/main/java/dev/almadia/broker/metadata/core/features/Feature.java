@@ -136,7 +136,9 @@ public enum Feature {
   /** The cluster has defaults for new topics, and a topic remembers which of them it took. */
   TOPIC_DEFAULTS("topic-defaults", 5),
   /** A job's row says whether one of its leases has expired. */
-  ISOLATED_JOBS("isolated-jobs", 6);
+  ISOLATED_JOBS("isolated-jobs", 6),
+  /** Jobs that wait for a time are stored packed, and do not count for max_open. */
+  PARKED_JOBS("parked-jobs", 6);
 
   private final String apiName;
   private final int level;

@@ -11,7 +11,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 
-/** Describes the open records of a queue in one partition. One thread at a time. */
+/** Describes the open and parked records of a queue in one partition. One thread at a time. */
 public record JobListing(QueueLeader queue, QueueFacts facts) {
   /** The most of a page, which is full of long errors at 250 jobs. */
   public static final int PAGE_BYTES = 1 << 20;
@@ -24,15 +24,16 @@ public record JobListing(QueueLeader queue, QueueFacts facts) {
     CallLaneResponse.Builder page = CallLaneResponse.newBuilder();
     long bytes = 0;
     int looked = 0;
-    for (Iterator<QueueRow> rest = queue.rows.from(call.getFromOffset()); rest.hasNext(); ) {
-      QueueRow row = rest.next();
+    for (QueueRow row = queue.firstFrom(call.getFromOffset());
+        row != null;
+        row = queue.firstFrom(row.offset() + 1)) {
       if (page.getJobsCount() >= wanted.getPageSize()
           || bytes >= PAGE_BYTES
           || ++looked > ROWS_MAX) {
         return page.setNextJobOffset(row.offset());
       }
       if ((!wanted.getOnlyFailed() || hasFailed(row))
-          && (wanted.getStateValue() == 0 || wanted.getState() == queue.rows.stateOf(row))) {
+          && (wanted.getStateValue() == 0 || wanted.getState() == stateOf(row))) {
         OpenJob job = describe(row);
         bytes += job.getSerializedSize();
         page.addJobs(job);
@@ -45,9 +46,13 @@ public record JobListing(QueueLeader queue, QueueFacts facts) {
     return row.isDead() || row.deliveries() > (row.isLeased() ? 1 : 0);
   }
 
+  private JobState stateOf(QueueRow row) {
+    return row.isParked() ? queue.parking.stateOf(row, facts.wallMs()) : queue.rows.stateOf(row);
+  }
+
   OpenJob describe(QueueRow row) {
     JobNotes.Note note = queue.notes.of(row.offset());
-    JobState state = queue.rows.stateOf(row);
+    JobState state = stateOf(row);
     OpenJob.Builder job =
         OpenJob.newBuilder()
             .setPartition(facts.partition())
@@ -86,11 +91,17 @@ public record JobListing(QueueLeader queue, QueueFacts facts) {
         offsets.add(row.offset());
       }
     }
+    // Parking takes the longest back-offs, so the oldest failed record is probably there.
+    QueueRow failed = queue.parking.rows.firstFailed();
+    if (failed != null && failed.offset() >= facts.logStartOffset()) {
+      offsets.add(failed.offset());
+      offsets.sort(null);
+    }
     for (long offset = Math.max(queue.nextOffset, facts.logStartOffset());
         offset < facts.endOffset() && offsets.size() < most;
         offset++) {
       offsets.add(offset);
     }
-    return offsets;
+    return offsets.subList(0, Math.min(most, offsets.size()));
   }
 }

@@ -24,6 +24,9 @@ public final class Leasing {
   /** Stands for no offset, and is above all. */
   private static final long NONE = Long.MAX_VALUE;
 
+  /** A call ends empty when it has passed so many records, or it could outlast its caller. */
+  private static final int PASSED_MAX = 10_000;
+
   /** The delivery count that marks a result of {@link #lostBefore}. */
   private static final int LOST = -1;
 
@@ -131,13 +134,14 @@ public final class Leasing {
   }
 
   private long nextFor(ReceiveRequest call) {
+    step.makeRoom();
     if (facts.config().getPaused()) {
       return NONE;
     }
     long forAny =
         !rows.ready.isEmpty()
             ? rows.ready.first()
-            : queue.openable(facts) > 0 ? queue.nextOffset : NONE;
+            : queue.openable(facts) > 0 && queue.passed < PASSED_MAX ? queue.nextOffset : NONE;
     if (call.getBusy() || rows.readyIsolated.isEmpty()) {
       return forAny;
     }
@@ -147,6 +151,7 @@ public final class Leasing {
   }
 
   private ReceiveResponse complete(ReceiveResponse.Builder answer) {
+    queue.passed = 0;
     if (answer.getRecordsCount() > 0) {
       answer.setRetentionTimeMs(facts.retentionTimeMs());
     }
@@ -210,12 +215,13 @@ public final class Leasing {
           "The header " + DELIVER_AT + " must be milliseconds since 1970, in decimal digits",
           "");
       step.kill(row);
-    } else if (row.timeMs() > 0 || rows.hasKey(key)) {
+    } else if (row.timeMs() > 0 || rows.hasKey(key) || queue.parking.holdsBack(row)) {
       step.put(row);
     } else {
       return row;
     }
     queue.nextOffset++;
+    queue.passed++;
     return null;
   }
 

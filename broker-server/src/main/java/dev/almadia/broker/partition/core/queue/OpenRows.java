@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.queue;
 
-import dev.almadia.internal.v1.RowState;
 import dev.almadia.v1.JobState;
 import java.util.Collections;
 import java.util.Comparator;
@@ -18,8 +17,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's copy of the rows of one queue, indexed so that no step visits all of them. One thread
- * at a time.
+ * A leader's copy of the open rows of one queue, indexed so that no step visits all of them. One
+ * thread at a time.
  */
 final class OpenRows {
   /**
@@ -75,10 +74,16 @@ final class OpenRows {
     return row.hasExpired() && deliveriesMax > 0 && row.deliveries() + 1 >= deliveriesMax;
   }
 
-  /** Adds, replaces or removes a row. The end of the lease counts only for a leased one. */
-  void put(QueueRow row, long leaseEndMs) {
+  /**
+   * Adds, replaces or removes a row, and returns the one before. The end of the lease counts only
+   * for a leased one.
+   */
+  @Nullable QueueRow put(QueueRow row, long leaseEndMs) {
     Slot slot = new Slot(row, row.isLeased() ? leaseEndMs : row.timeMs());
-    Slot old = row.isFinished() ? slots.remove(row.offset()) : slots.put(row.offset(), slot);
+    Slot old = row.isOpen() ? slots.put(row.offset(), slot) : slots.remove(row.offset());
+    if (old == null && !row.isOpen()) {
+      return null;
+    }
     int key = old == null ? row.key() : old.row.key();
     KeyLine line =
         key == QueueRow.NO_KEY ? null : keys.computeIfAbsent(key, unused -> new KeyLine());
@@ -88,7 +93,7 @@ final class OpenRows {
     if (old != null) {
       index(old, line, false);
     }
-    if (!row.isFinished()) {
+    if (row.isOpen()) {
       index(slot, line, true);
     }
     if (line == null) {
@@ -98,6 +103,7 @@ final class OpenRows {
     } else {
       checkReady(Objects.requireNonNull(slots.get(line.offsets.first())));
     }
+    return old == null ? null : old.row;
   }
 
   private void index(Slot slot, @Nullable KeyLine line, boolean isIn) {
@@ -127,7 +133,7 @@ final class OpenRows {
 
   private void checkReady(Slot slot) {
     QueueRow row = slot.row;
-    if (row.state() != RowState.ROW_STATE_WAITING || row.isHeld() || delayed.contains(slot)) {
+    if (!row.isWaiting() || delayed.contains(slot)) {
       return;
     }
     KeyLine line = keys.get(row.key());
@@ -141,6 +147,22 @@ final class OpenRows {
     while (!delayed.isEmpty() && delayed.first().atMs <= wallMs) {
       checkReady(Objects.requireNonNull(delayed.pollFirst()));
     }
+  }
+
+  boolean hasDelayed() {
+    return !delayed.isEmpty();
+  }
+
+  /** The delayed row that is due last, followed by the waiting rows behind it in key order. */
+  List<QueueRow> lastDelayedLine() {
+    QueueRow last = delayed.last().row;
+    KeyLine line = keys.get(last.key());
+    return line == null
+        ? List.of(last)
+        : line.offsets.tailSet(last.offset()).stream()
+            .map(this::get)
+            .filter(QueueRow::isWaiting)
+            .toList();
   }
 
   @Nullable QueueRow firstExpired(long monotonicMs) {
@@ -237,7 +259,7 @@ final class OpenRows {
     if (most == delayed.size()) {
       return "A back-off or a scheduled time delays "
           + most
-          + ". Fix failing workers, send long delays to a topic of their own, or raise max_open";
+          + ". Finish the upgrade, so that they no longer count, or raise max_open";
     }
     if (most == dead.size()) {
       return "The dead-letter topic has yet to take " + most + ". Check that it takes writes";

@@ -11,6 +11,7 @@ import dev.almadia.v1.TopicConfig;
  *
  * @param config with all defaults
  * @param openMax max_open, or less if memory is short
+ * @param parkedMax with so many parked rows, the cursor stops; 0 until all brokers can park
  * @param storesExpiries whether all brokers keep {@link QueueRow#hasExpired}
  * @param endOffset the end of the records whose fate is known
  */
@@ -19,6 +20,7 @@ public record QueueFacts(
     int partition,
     QueueConfig config,
     int openMax,
+    int parkedMax,
     boolean storesExpiries,
     long logStartOffset,
     long endOffset,
@@ -26,6 +28,10 @@ public record QueueFacts(
     long monotonicMs) {
   public long queueId() {
     return queue.start(partition).getId();
+  }
+
+  boolean mayPark() {
+    return parkedMax > 0;
   }
 
   long raftGroupId() {

@@ -18,13 +18,23 @@ import org.jspecify.annotations.Nullable;
  * a new leader gives each lease a full new period.
  */
 public final class QueueLeader {
+  /** The most parked rows. It keeps a queue's part of a checkpoint at tens of megabytes. */
+  public static final int PARKED_MAX = 2_000_000;
+
+  private static final String MEMORY_ADVICE =
+      "The queues of this group's creator have used their share of a broker's memory. Finish jobs, delete unused queues, or raise state-memory-bytes (and job-memory-bytes, if it is set)";
+
   final long id;
   final OpenRows rows = new OpenRows();
+  final Parking parking;
   final JobNotes notes = new JobNotes();
   final DrainingWorker draining = new DrainingWorker();
 
   long lastStep;
   long nextOffset;
+
+  /** The records that the cursor has passed since a call was last answered. */
+  int passed;
 
   /** The loss that no worker has heard of. */
   @Nullable DataLoss loss;
@@ -48,6 +58,40 @@ public final class QueueLeader {
     lastStep = applied.lastStep;
     nextOffset = applied.nextOffset;
     applied.rows.values().forEach(row -> rows.put(row, facts.leaseEndMs(row.timeMs())));
+    parking = new Parking(rows, applied.parked);
+  }
+
+  /** Adds, replaces or removes an open or parked row. */
+  void put(QueueRow row, long leaseEndMs) {
+    QueueRow wasOpen = rows.put(row, leaseEndMs);
+    QueueRow old = wasOpen == null ? parking.remove(row.offset()) : wasOpen;
+    if (row.isParked()) {
+      parking.add(row);
+    }
+    if (row.isFinished()) {
+      notes.remove(row.offset());
+    }
+    if (old != null && !row.isOpen()) {
+      parking.recheck(old.key());
+    }
+  }
+
+  /** The open or parked row at an offset. */
+  @Nullable QueueRow find(long offset) {
+    QueueRow open = rows.find(offset);
+    return open == null ? parking.rows.find(offset) : open;
+  }
+
+  /** The first open or parked row from an offset on. */
+  @Nullable QueueRow firstFrom(long offset) {
+    QueueRow open = rows.find(rows.firstFrom(offset, nextOffset));
+    QueueRow parked = parking.rows.firstFrom(offset);
+    return open == null || (parked != null && parked.offset() < open.offset()) ? parked : open;
+  }
+
+  /** Whether delayed rows have to be parked, so that half of max_open is left for other work. */
+  boolean needsRoom(QueueFacts facts) {
+    return facts.mayPark() && rows.size() > facts.openMax() / 2 && rows.hasDelayed();
   }
 
   static QueueState appliedOf(QueueTable table, QueueFacts facts) {
@@ -68,7 +112,13 @@ public final class QueueLeader {
         facts.queue().group().getRevision() != seenRevision
             || facts.logStartOffset() > Math.max(seenLogStartOffset, oldestOffset())
             || (applied != null && applied.lastFreeingIndex() != seenFreeingIndex);
-    return hasNews ? 0 : rows.quietMs(facts.wallMs(), facts.monotonicMs());
+    return hasNews || needsRoom(facts) || hasTrimmedParked(facts)
+        ? 0
+        : Math.min(rows.quietMs(facts.wallMs(), facts.monotonicMs()), parking.quietMs(facts));
+  }
+
+  private boolean hasTrimmedParked(QueueFacts facts) {
+    return parking.rows.firstOffset(Long.MAX_VALUE) < facts.logStartOffset();
   }
 
   /** Estimates the records that can be leased. Unread ones may turn out to wait. */
@@ -96,13 +146,28 @@ public final class QueueLeader {
     return rows.size();
   }
 
+  private int parkedCount() {
+    return parking.rows.size();
+  }
+
+  /** The heap of the parked rows, with their indexes. */
+  public long parkedBytes() {
+    return parking.bytes();
+  }
+
+  private int unfinished() {
+    return rows.size() + parkedCount();
+  }
+
   public JobNotes notes() {
     return notes;
   }
 
   /** How many more records fit into max_open and are in the log. */
   int openable(QueueFacts facts) {
-    return (int) Math.max(0, Math.min(unread(facts), facts.openMax() - rows.size()));
+    return parking.isFull(facts)
+        ? 0
+        : (int) Math.max(0, Math.min(unread(facts), facts.openMax() - rows.size()));
   }
 
   private long unread(QueueFacts facts) {
@@ -130,11 +195,11 @@ public final class QueueLeader {
   }
 
   long oldestOffset() {
-    return rows.firstFrom(0, nextOffset);
+    return Math.min(rows.firstFrom(0, nextOffset), parking.rows.firstOffset(nextOffset));
   }
 
-  /** Whether all records of a range are finished. */
-  public boolean isFinished(long fromOffset, long toOffset) {
+  /** Whether all records of a range are finished or parked, so that no lease needs them soon. */
+  public boolean hasPassed(long fromOffset, long toOffset) {
     return rows.firstFrom(fromOffset, nextOffset) >= toOffset;
   }
 
@@ -156,7 +221,7 @@ public final class QueueLeader {
       answer.setEmptyReason(QueueEmptyReason.QUEUE_EMPTY_REASON_PAUSED);
     } else if (!advice.isEmpty()) {
       answer.setEmptyReason(QueueEmptyReason.QUEUE_EMPTY_REASON_OPEN_LIMIT).setAdvice(advice);
-    } else if (rows.size() + unread(facts) > 0) {
+    } else if (unfinished() + unread(facts) > 0) {
       answer.setEmptyReason(QueueEmptyReason.QUEUE_EMPTY_REASON_WAITING);
     } else {
       answer.setEmptyReason(QueueEmptyReason.QUEUE_EMPTY_REASON_CAUGHT_UP);
@@ -173,16 +238,24 @@ public final class QueueLeader {
         .setEndOffset(facts.endOffset())
         .setStats(
             QueueStats.newBuilder()
-                .setBacklog(rows.size() + unread(facts))
+                .setBacklog(unfinished() + unread(facts))
                 .setLeased(rows.taken())
                 .setDead(rows.dead.size())
-                .setWaiting(rows.size() - rows.taken() - rows.dead.size())
+                .setWaiting(unfinished() - rows.taken() - rows.dead.size())
                 .setOpenLimitAdvice(advice(facts)))
         .build();
   }
 
   /** A tenth of max_open may be free, or the advice would vanish with each accept of a busy key. */
   private String advice(QueueFacts facts) {
+    if (parking.isFull(facts) && unread(facts) > 0) {
+      return "Partition "
+          + facts.partition()
+          + " has "
+          + parkedCount()
+          + " records that wait for a time, so later ones wait too. "
+          + (facts.parkedMax() < PARKED_MAX ? MEMORY_ADVICE : "Spread them over more partitions");
+    }
     int openMax = facts.openMax();
     if (unread(facts) == openable(facts)
         || rows.size() - rows.readyCount() < openMax - openMax / 10) {
@@ -195,8 +268,6 @@ public final class QueueLeader {
         + " of "
         + openMax
         + " open records, so later ones wait. "
-        + (openMax < facts.config().getMaxOpen()
-            ? "The queues of this group's creator have used their share of a broker's memory. Finish jobs, delete unused queues, or raise state-memory-bytes (and job-memory-bytes, if it is set)"
-            : rows.advice());
+        + (openMax < facts.config().getMaxOpen() ? MEMORY_ADVICE : rows.advice());
   }
 }

@@ -7,7 +7,7 @@ import dev.almadia.internal.v1.RowState;
 import java.util.Collection;
 
 /**
- * The state of one open record. {@link RowRun} explains the fields.
+ * The state of one open or parked record. {@link RowRun} explains the fields.
  *
  * @param holder empty unless a transaction holds the row
  */
@@ -45,6 +45,14 @@ public record QueueRow(
     return new QueueRow(offset, next, deliveries, lease, nextTimeMs, key, "", hasExpired);
   }
 
+  QueueRow parked() {
+    return in(RowState.ROW_STATE_PARKED, timeMs);
+  }
+
+  QueueRow unparked() {
+    return isParked() ? in(RowState.ROW_STATE_WAITING, timeMs) : this;
+  }
+
   /** The row after an operator's change, which no earlier lease may settle. */
   QueueRow revoked() {
     return new QueueRow(offset, state, deliveries, 0, timeMs, key, holder, hasExpired);
@@ -60,6 +68,20 @@ public record QueueRow(
 
   boolean isFinished() {
     return state == RowState.ROW_STATE_UNSPECIFIED;
+  }
+
+  boolean isParked() {
+    return state == RowState.ROW_STATE_PARKED;
+  }
+
+  /** Whether it counts for max_open. */
+  boolean isOpen() {
+    return !isFinished() && !isParked();
+  }
+
+  /** Whether it is open, and only waits for its time, its key or a worker. */
+  boolean isWaiting() {
+    return state == RowState.ROW_STATE_WAITING && !isHeld();
   }
 
   boolean isLeased() {

@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
 public final class QueueState {
   final long id;
   final NavigableMap<Long, QueueRow> rows = new TreeMap<>();
+  final ParkedRows parked = new ParkedRows();
   long lastStep;
   long nextOffset;
 
@@ -33,6 +34,7 @@ public final class QueueState {
   private volatile QueueStats totals = QueueStats.getDefaultInstance();
   private volatile long oldestOffset;
   private volatile int rowCount;
+  private volatile long parkedBytes;
   private volatile long lastFreeingIndex;
 
   QueueState(long id, long nextOffset) {
@@ -42,10 +44,18 @@ public final class QueueState {
   }
 
   void apply(QueueStep step) {
+    if (step.getParkedCount() > 0) {
+      parked.load(step.getParkedList());
+    }
     for (RowRun run : step.getRunsList()) {
       for (int position = 0; position < run.getCount(); position++) {
         QueueRow row = QueueRow.of(run, position);
-        QueueRow old = row.isFinished() ? rows.remove(row.offset()) : rows.put(row.offset(), row);
+        QueueRow old = row.isOpen() ? rows.put(row.offset(), row) : rows.remove(row.offset());
+        if (row.isParked()) {
+          parked.put(row);
+        } else if (old == null) {
+          parked.remove(row.offset());
+        }
         Invariant.check(
             old == null || !old.isHeld(), "a step rewrites the held offset {}", row.offset());
         if (row.isHeld()) {
@@ -103,12 +113,19 @@ public final class QueueState {
   void cutAt(long endOffset, long index) {
     List.copyOf(holds.keySet()).forEach(transaction -> endHolds(transaction, List.of(), index));
     rows.tailMap(endOffset).clear();
+    for (QueueRow row = parked.firstFrom(endOffset);
+        row != null;
+        row = parked.firstFrom(row.offset())) {
+      parked.remove(row.offset());
+    }
     nextOffset = Math.min(nextOffset, endOffset);
     publish();
   }
 
   private void publish() {
-    oldestOffset = rows.isEmpty() ? nextOffset : rows.firstKey();
+    oldestOffset =
+        Math.min(rows.isEmpty() ? nextOffset : rows.firstKey(), parked.firstOffset(nextOffset));
+    parkedBytes = parked.bytes();
     rowCount = rows.size();
   }
 
@@ -119,7 +136,8 @@ public final class QueueState {
             .setQueueId(id)
             .setNumber(lastStep)
             .setNextOffset(nextOffset)
-            .setTotals(totals);
+            .setTotals(totals)
+            .addAllParked(parked.blocks());
     QueueRow.write(rows.values(), step);
     return step.build();
   }
@@ -129,8 +147,14 @@ public final class QueueState {
     return oldestOffset;
   }
 
+  /** The number of open rows. */
   public int rowCount() {
     return rowCount;
+  }
+
+  /** The heap of the parked rows. */
+  public long parkedBytes() {
+    return parkedBytes;
   }
 
   public QueueStats totals() {

@@ -28,6 +28,7 @@ import dev.almadia.v1.WriteOutcome;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *   waiting -> leased -> finished            accept
  *              leased -> waiting             release, return, postponement, expiry
  *              leased -> dead -> finished    reject or last delivery; then the dead letter
+ *   waiting -> parked -> waiting             a delay while rows are scarce; then its end
  *   any     -> waiting or dead               an operator's change
  * </pre>
  *
@@ -48,6 +50,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StepDraft {
   private static final int DOUBLINGS_MAX = 30;
+
+  /** One step gives up so many parked records at most, so that its entry stays small. */
+  private static final int LOSSES_MAX = 10_000;
+
   private static final SettleResult APPLIED =
       SettleResult.newBuilder().setOutcome(WriteOutcome.WRITE_OUTCOME_APPLIED).build();
   private static final SettleResult DUPLICATE =
@@ -97,10 +103,11 @@ public final class StepDraft {
   private void followHold(long offset) {
     QueueRow row = applied.rows.get(offset);
     if (row == null) {
-      rows.put(rows.get(offset).finished(), 0);
-      queue.notes.remove(offset);
+      queue.put(rows.get(offset).finished(), 0);
+    } else if (row.isWaiting() && queue.parking.holdsBack(row)) {
+      put(row);
     } else if (!row.isHeld()) {
-      rows.put(row, facts.monotonicMs());
+      queue.put(row, facts.monotonicMs());
     }
   }
 
@@ -108,12 +115,27 @@ public final class StepDraft {
     return queue.lastStep + 1;
   }
 
-  void put(QueueRow row) {
-    rows.put(row, facts.leaseEndMs(row.timeMs()));
+  /** A row that waits behind a parked one is parked too, or it would pass that one. */
+  void put(QueueRow next) {
+    QueueRow row = next.isWaiting() && queue.parking.holdsBack(next) ? next.parked() : next;
+    queue.put(row, facts.leaseEndMs(row.timeMs()));
     changed.put(row.offset(), facts.storesExpiries() ? row : row.withExpired(false));
-    if (row.isFinished()) {
-      queue.notes.remove(row.offset());
+  }
+
+  /** Parks the rows that are due last. */
+  void makeRoom() {
+    while (queue.needsRoom(facts)) {
+      rows.lastDelayedLine().forEach(row -> put(row.parked()));
     }
+  }
+
+  private boolean isFull() {
+    return rows.size() >= facts.openMax();
+  }
+
+  /** Whether the row cannot die now, because it would need an open row for its dead letter. */
+  private boolean lacksRoomToDie(QueueRow row) {
+    return row.isParked() && isFull() && !facts.config().getDeadLetterTopic().isEmpty();
   }
 
   /** The answer to a settlement that changes nothing; null if it would take effect. */
@@ -124,7 +146,7 @@ public final class StepDraft {
       return lost(token, QueueErrors.Cause.RESET);
     }
     SettleAction action = settlement.getAction();
-    QueueRow row = rows.find(token.offset());
+    QueueRow row = queue.find(token.offset());
     boolean finishes =
         action == SettleAction.SETTLE_ACTION_ACCEPT || action == SettleAction.SETTLE_ACTION_REJECT;
     if (row == null) {
@@ -141,6 +163,10 @@ public final class StepDraft {
     if (row.isHeld() && (transaction == null || !row.holder().equals(transaction.getId()))) {
       return lost(token, QueueErrors.Cause.HELD);
     }
+    if ((transaction != null && row.isParked() && isFull())
+        || (action == SettleAction.SETTLE_ACTION_REJECT && lacksRoomToDie(row))) {
+      return lost(token, QueueErrors.Cause.EXPIRED);
+    }
     if (finishes || transaction != null || row.isLeased()) {
       return null;
     }
@@ -155,7 +181,7 @@ public final class StepDraft {
     if (unchanged != null) {
       return unchanged;
     }
-    QueueRow row = rows.get(token.offset());
+    QueueRow row = Objects.requireNonNull(queue.find(token.offset())).unparked();
     if (transaction != null) {
       Decision<ByteString> receipt = hold(row, transaction);
       return receipt.isRefused()
@@ -280,14 +306,14 @@ public final class StepDraft {
   /** Reopens a finished record. The key is that of {@link Leasing#keyOf}. */
   public RedriveOutcome redrive(long offset, int key) {
     needsEntry = true;
-    QueueRow row = rows.find(offset);
+    QueueRow row = queue.find(offset);
     if (offset < facts.logStartOffset()) {
       return RedriveOutcome.REDRIVE_OUTCOME_GONE;
     }
     if (offset >= queue.nextOffset || (row != null && !row.isDead())) {
       return RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED;
     }
-    if (row != null || rows.size() >= facts.openMax()) {
+    if (row != null || isFull() || (facts.config().getKeyOrder() && queue.parking.isFull(facts))) {
       return RedriveOutcome.REDRIVE_OUTCOME_LATER;
     }
     put(QueueRow.waiting(offset, facts.config().getKeyOrder() ? key : QueueRow.NO_KEY, 0));
@@ -298,7 +324,7 @@ public final class StepDraft {
   public Decision<OpenJob> change(ChangeLaneJob call) {
     needsEntry = true;
     long offset = call.getRequest().getOffset();
-    QueueRow row = rows.find(offset);
+    QueueRow row = queue.find(offset);
     if (row == null) {
       return unchangeable(
           offset,
@@ -319,6 +345,10 @@ public final class StepDraft {
       return unchangeable(
           offset, "is held by transaction " + row.holder() + "; commit or abort that");
     }
+    if (rejects && lacksRoomToDie(row)) {
+      return unchangeable(
+          offset, "cannot wait for its dead letter while max_open is full; try again");
+    }
     if (rejects) {
       queue.notes.failed(offset, "", rejectionOf(call, before.getLastError()));
       kill(row.revoked());
@@ -326,7 +356,7 @@ public final class StepDraft {
       return unchangeable(
           offset, "waits for another record of its key; release or reject that one");
     } else {
-      put((row.isLeased() ? uncounted(row) : row.in(RowState.ROW_STATE_WAITING, 0)).revoked());
+      put((row.isLeased() ? uncounted(row) : row.in(row.state(), 0)).revoked());
     }
     return Decision.accept(before);
   }
@@ -357,6 +387,9 @@ public final class StepDraft {
       queue.draining.clear();
     }
     rows.wake(facts.wallMs());
+    makeRoom();
+    queue.parking.wake(facts, row -> put(row.unparked()));
+    rows.wake(facts.wallMs());
     if (!rows.dead.isEmpty() && facts.config().getDeadLetterTopic().isEmpty()) {
       queue.dead(Integer.MAX_VALUE).forEach(dead -> kill(dead.row()));
     }
@@ -369,6 +402,14 @@ public final class StepDraft {
         forget(row);
         countLoss(row.offset(), 1);
       }
+    }
+    QueueRow parked = queue.parking.rows.firstFrom(0);
+    for (int left = LOSSES_MAX;
+        left > 0 && parked != null && parked.offset() < startOffset;
+        left--) {
+      forget(parked);
+      countLoss(parked.offset(), 1);
+      parked = queue.parking.rows.firstFrom(parked.offset());
     }
     if (queue.nextOffset < startOffset) {
       countLoss(queue.nextOffset, startOffset - queue.nextOffset);

@@ -9,63 +9,29 @@ import static dev.almadia.v1.SettleAction.SETTLE_ACTION_RETURN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.QueueImage;
-import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.transaction.TransactionId;
-import dev.almadia.internal.v1.ChangeLaneJob;
 import dev.almadia.internal.v1.DecisionPart;
 import dev.almadia.internal.v1.HeldRow;
-import dev.almadia.internal.v1.ListLaneJobs;
-import dev.almadia.internal.v1.QueueChange;
-import dev.almadia.internal.v1.QueueOrigin;
 import dev.almadia.internal.v1.Release;
-import dev.almadia.internal.v1.StoredQueue;
-import dev.almadia.internal.v1.StoredQueueGroup;
-import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.JobChange;
 import dev.almadia.v1.JobState;
 import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.ListJobsRequest;
 import dev.almadia.v1.OpenJob;
-import dev.almadia.v1.QueueConfig;
 import dev.almadia.v1.QueueEmptyReason;
 import dev.almadia.v1.QueueStats;
 import dev.almadia.v1.ReceiveRequest;
 import dev.almadia.v1.ReceiveResponse;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SettleAction;
-import dev.almadia.v1.SettleResult;
 import dev.almadia.v1.Settlement;
-import dev.almadia.v1.TopicConfig;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules of one queue in one partition, in virtual time. */
-class StepDraftTest {
-  private static final long PARTITION = 1024;
-  private static final TransactionHandle TRANSACTION =
-      TransactionHandle.newBuilder().setId(TransactionId.of(9, 16, 1).toString()).build();
-
-  private final QueueTable table = new QueueTable();
-  private final QueueConfig.Builder config = QueueConfig.newBuilder().setLeaseMs(1_000);
-  private final NavigableMap<Long, LeasedRecord> log = new TreeMap<>();
-  private QueueLeader leader;
-  private long nowMs = 1;
-  private final TopicConfig.Builder topicConfig = TopicConfig.newBuilder();
-  private long startOffset;
-  private long index;
-  private boolean isUpgraded = true;
-
+class StepDraftTest extends QueueSteps {
   @Test
   void aLeaseLastsItsWholePeriodFromEachRenewal() {
     produce("a");
@@ -162,8 +128,8 @@ class StepDraftTest {
 
   @Test
   void scheduledRecordsWaitAndAnUnreadableTimeIsNotGuessed() {
-    config.setScheduled(true).setMaxOpen(1);
-    for (String time : List.of("tomorrow", "501", "0")) {
+    config.setScheduled(true);
+    for (String time : List.of("tomorrow", "501")) {
       append(
           Record.newBuilder()
               .addHeaders(
@@ -174,7 +140,6 @@ class StepDraftTest {
 
     assertThat(offsetsAfter(499)).isEmpty();
     assertThat(stats().getDiscarded()).isEqualTo(1);
-    assertThat(stats().getOpenLimitAdvice()).contains("scheduled time delays 1");
     assertThat(offsetsAfter(1)).containsExactly(1L);
   }
 
@@ -485,11 +450,6 @@ class StepDraftTest {
     assertThat(leader.notes().bytes()).isZero();
   }
 
-  private void failOver() {
-    table.restore(table.state());
-    leader = null;
-  }
-
   /** Offset 0 is then isolated. */
   private void crashOnce() {
     config.setMaxDeliveries(2);
@@ -519,114 +479,5 @@ class StepDraftTest {
     }
     return answer.getRecords(0).getOffset()
         + (answer.getRecords(0).getIsolated() ? " isolated" : "");
-  }
-
-  private List<OpenJob> list(ListJobsRequest.Builder request) {
-    ListLaneJobs call = ListLaneJobs.newBuilder().setRequest(request.setPageSize(9)).build();
-    return step(draft -> new JobListing(draft.queue, draft.facts).page(call).getJobsList());
-  }
-
-  /** Returns the state before, or the error's message. */
-  private String change(long offset, JobChange change) {
-    ChangeLaneJob.Builder call = ChangeLaneJob.newBuilder().setPrincipal("key:ann");
-    call.getRequestBuilder().setOffset(offset).setChange(change);
-    Decision<OpenJob> before = step(draft -> draft.change(call.build()));
-    return before.isRefused() ? before.error().message() : before.value().getState().name();
-  }
-
-  private void produce(String... keys) {
-    Stream.of(keys)
-        .forEach(key -> append(Record.newBuilder().setKey(ByteString.copyFromUtf8(key))));
-  }
-
-  private void append(Record.Builder record) {
-    log.put(
-        (long) log.size(),
-        LeasedRecord.newBuilder().setOffset(log.size()).setRecord(record).build());
-  }
-
-  private List<Long> offsetsAfter(long passedMs) {
-    nowMs += passedMs;
-    return receive(9).stream().map(LeasedRecord::getOffset).toList();
-  }
-
-  private List<LeasedRecord> receive(int most) {
-    return receive(ReceiveRequest.newBuilder().setMaxRecords(most)).getRecordsList();
-  }
-
-  private ReceiveResponse receive(ReceiveRequest.Builder call) {
-    return step(
-        draft -> {
-          draft.expire();
-          return new Leasing(draft, offset -> log.ceilingEntry(offset).getValue())
-              .lease(call.setMaxBytes(1 << 20).build());
-        });
-  }
-
-  private String settle(LeasedRecord record, SettleAction action) {
-    return settle(record, action, null);
-  }
-
-  /** Returns the outcome, or the cause of a lost lease. */
-  private String settle(LeasedRecord record, SettleAction action, TransactionHandle transaction) {
-    return settleWith(record, Settlement.newBuilder().setAction(action), transaction);
-  }
-
-  private String settleWith(
-      LeasedRecord record, Settlement.Builder settlement, TransactionHandle transaction) {
-    LeaseToken token = LeaseToken.decode(record.getLease(), LeaseToken.scopeOf("g", "t")).value();
-    SettleResult result = step(draft -> draft.settle(token, settlement.build(), transaction));
-    return result
-        .getFailure()
-        .getMetadataOrDefault("cause", result.getOutcome().name().replace("WRITE_OUTCOME_", ""));
-  }
-
-  private QueueStats stats() {
-    return step(StepDraft::report).getStats();
-  }
-
-  private <R> R step(Function<StepDraft, R> work) {
-    var partition =
-        new PartitionImage(
-            0, PARTITION, List.of(1), List.of(), new TreeMap<>(), List.of(), List.of(1), 0, true);
-    var queue =
-        new QueueImage(
-            StoredQueueGroup.newBuilder().setGroup("g").setConfig(config).build(),
-            StoredQueue.newBuilder()
-                .setId(7)
-                .setOrigin(QueueOrigin.newBuilder().setCopied(topicConfig.hasMirroredFrom()))
-                .build(),
-            new TopicImage(
-                "t",
-                1,
-                1,
-                topicConfig.build(),
-                Map.of(),
-                List.of(partition),
-                1,
-                1,
-                0,
-                "",
-                List.of()));
-    var facts =
-        new QueueFacts(
-            queue,
-            0,
-            queue.config(),
-            queue.config().getMaxOpen(),
-            isUpgraded,
-            startOffset,
-            log.lastKey() + 1,
-            nowMs,
-            nowMs);
-    leader = leader == null ? new QueueLeader(table, facts) : leader;
-    StepDraft draft = new StepDraft(leader, table, facts, id -> Decision.ok());
-    R result = work.apply(draft);
-    QueueChange change = draft.end();
-    if (change != null) {
-      table.reached(++index, facts.endOffset());
-      table.apply(change);
-    }
-    return result;
   }
 }

@@ -178,14 +178,15 @@ public final class QueueWorkload implements Workload {
             .setDeadLetterTopic(number == 1 ? world.results : "")
             .setKeyOrder(random.chance(0.5))
             .setScheduled(world.options.delays() && random.chance(0.5))
-            .setMaxOpen(random.pick(List.of(3, 10, 1_000, 1_000)))
+            .setMaxOpen(random.pick(List.of(3, 3, 10, 1_000)))
             .build();
     if (number == 1 && world.cluster == null) {
-      // Runs on real brokers are few, so each must cover key order and dead letters.
+      // Runs on real brokers are few, so each must cover key order, dead letters and parking.
       config =
           config.toBuilder()
               .setKeyOrder(true)
-              .setMaxOpen(1_000)
+              .setMaxOpen(30)
+              .setScheduled(world.options.delays())
               .setLeaseMs(1_000)
               .setMaxDeliveries(3)
               .build();
