@@ -41,6 +41,8 @@ KIND_OF_FIRST_RELEASE = Kind(3, 5, False)
 # Protobuf's JSON leaves these out. The archive of 0.1.0 has them.
 DEFAULTS = ("0", "")
 ARCHIVE_BYTES_MAX = 1 << 20
+# No queue group of an archive sets its attempts, so each shows the default of the version that runs.
+DEFAULT_DELIVERIES = 12
 
 
 def differences(expected: Any, found: Any, where: str) -> Iterator[str]:
@@ -136,6 +138,8 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path, is_full: bool)
     if pending := expected["topics"].get("ledger-pending"):
         # The record gets the time of its release, which happens at each start from the archive.
         del pending["records"][0]["timestamp"]
+    for group in expected.get("queue groups", {}).values():
+        group["config"]["maxDeliveries"] = DEFAULT_DELIVERIES
     release, cluster = RELEASES[archive.parent.name], StoredCluster(directory, kind)
     cluster.demand_kind()
     if restores := is_full and kind.has_segments:

@@ -156,10 +156,16 @@ class StoredCluster(KafkaCluster):
 
     def topic(self, described: dict[str, Any]) -> dict[str, object]:
         api, name = self.api(), described["topic"]
+
+        def led_partitions() -> list[Any]:
+            # Only a leader reports the segments, and a busy machine has elections.
+            listed = api.call("TopicService/ListPartitions", topic=name)["partitions"]
+            return listed if all("leaderBrokerId" in each for each in listed) else []
+
         partitions = [{"partition": p.get("partition", 0), "logStartOffset": p.get("logStartOffset", "0"),
                        "highWatermark": p.get("highWatermark", "0"), "replicas": sorted(r["brokerId"] for r in p["replicas"]),
                        **{field: int(p.get(field, 0)) for field in SEGMENT_FIELDS}}
-                      for p in api.call("TopicService/ListPartitions", topic=name)["partitions"]]
+                      for p in wait_until(led_partitions, f"{name} has leaders")]
         read, losses = api.read_with_losses(name)
         records = [record | {"value": shortened(record["value"])} if record.get("value") else record for record in read]
         return {"records": records, "losses": losses, "partitions": partitions,
