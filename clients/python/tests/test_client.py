@@ -187,7 +187,8 @@ def test_nothing_was_applied_where_nobody_listens():
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         with almadia.Client(f"127.0.0.1:{unused.getsockname()[1]}", timeout=1) as client:
-            for attempt in lambda: client.producer().send("t", ""), lambda: next(client.consumer("g", "t")), lambda: client.get_topic("t"):
+            for attempt in (lambda: client.producer().send("t", ""), lambda: next(client.consumer("g", "t", idle_timeout=1)),
+                            lambda: client.get_topic("t")):
                 with pytest.raises(almadia.UnavailableError, match="gRPC port") as failed:
                     attempt()
                 assert failed.value.outcome == "NOT_APPLIED"

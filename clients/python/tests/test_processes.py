@@ -16,10 +16,10 @@ from scripted import HANG_SECONDS
 
 @pytest.fixture
 def run(environment, tmp_path):
-    def run(program, **variables):
+    def run(program, exit_code=0, **variables):
         ended = subprocess.run([sys.executable, "-c", textwrap.dedent(program)], env={**environment, **variables}, cwd=tmp_path, text=True,
                                capture_output=True, timeout=HANG_SECONDS)
-        assert ended.returncode == 0, ended.stderr
+        assert ended.returncode == exit_code, ended.stderr
         return ended
     return run
 
@@ -106,5 +106,19 @@ def test_a_zipped_package_passes_a_proxy_and_reports_a_record_that_fails_at_the_
             client.send("t", "first", key="j")
             client.send("t", "no key")
             print(almadia.__file__)
-        """, PYTHONPATH=archive, http_proxy=f"http://127.0.0.1:{proxy.getsockname()[1]}", no_proxy="", no_grpc_proxy="")
+        """, exit_code=1, PYTHONPATH=archive, http_proxy=f"http://127.0.0.1:{proxy.getsockname()[1]}", no_proxy="", no_grpc_proxy="")
     assert ended.stdout.startswith(archive) and "KEY_REQUIRED" in ended.stderr and values(client) == ["first", "last"]
+
+
+@pytest.mark.parametrize("waits, exit_code", [(False, 1), (True, 0)])
+def test_only_an_unseen_failure_changes_the_exit_code_and_open_files_are_still_written(client, run, tmp_path, waits, exit_code):
+    client.create_topic("t", compacted=True)
+    run(f"""
+        import contextlib, almadia
+        report = open("report.txt", "w")
+        report.write("done")
+        delivery = almadia.Client().send("t", "no key")
+        with contextlib.suppress(almadia.AlmadiaError):
+            {waits} and delivery.result()
+    """, exit_code)
+    assert (tmp_path / "report.txt").read_text() == "done"

@@ -47,7 +47,7 @@ def test_dropped_producers_of_asyncio_do_the_same(client: almadia.Client, almadi
         async with almadia.aio.Client(almadia_broker.server) as other:
             with ending_threads():
                 for number in range(20):
-                    await other.producer().send("t", str(number))
+                    await other.producer().send_buffered("t", str(number))
             assert not other._connection.calls
             assert numbers(client) == list(range(20))
 

@@ -45,15 +45,24 @@ def hanging(kind, begun):
 
 
 @both
-def test_a_last_delivery_runs_alone(kind):
+def test_an_isolated_job_runs_alone(kind):
     jobs = []
     with working(jobs.append, kind, concurrency=8, until_empty=True) as (script, _):
-        first = script.receive(leases("a", last_delivery=True))
+        first = script.receive(leases("a", last_delivery=True, isolated=True))
         _, answer = script.take("Settle")
         assert script.calls["Receive"].empty()
         answer(pb.SettleResponse(results=[{}]))
         assert not script.receive(CAUGHT_UP).busy
     assert jobs[0].is_last_delivery and not first.busy and re.fullmatch(f".+-{os.getpid()}-[0-9a-f]{{4}}", first.worker)
+
+
+def test_a_last_delivery_that_is_not_isolated_leaves_the_other_slots_working():
+    with working(hanging(almadia.aio, queue.SimpleQueue()), concurrency=2, stop_timeout=0) as (script, worker):
+        script.receive(leases("a", last_delivery=True))
+        request, answer = script.take("Receive")
+        worker.stop()
+        answer(CAUGHT_UP)
+        assert request.busy and script.settle({}) == ["RETURN a"]
 
 
 def test_a_worker_is_busy_until_its_accept_is_answered_and_then_asks_for_the_last_delivery(monkeypatch):
@@ -91,6 +100,25 @@ def test_a_job_beyond_its_time_limit_is_released_once(kind):
         worker.stop()
         last(CAUGHT_UP)
     assert job.cancelled and script.settlements[0].reason == "The job exceeded its time limit of 0.05 s" and script.calls["Settle"].empty()
+
+
+def test_a_job_beyond_its_time_limit_keeps_its_lease_until_its_handler_ends(monkeypatch):
+    def handle(job):
+        hanging(almadia, queue.SimpleQueue())(job)
+        worker.stop()
+        is_cancelled.set()
+        may_end.wait(HANG_SECONDS)
+
+    monkeypatch.setattr(_worker, "LOST_SECONDS", 3600)
+    is_cancelled, may_end = threading.Event(), threading.Event()
+    with working(handle, almadia, job_timeout=0.01) as (script, worker):
+        script.receive(leases("a", lease_ms=30))
+        assert is_cancelled.wait(HANG_SECONDS)
+        assert [script.settle({}) for _ in range(3)] == [["RENEW a"]] * 3
+        may_end.set()
+        while (settled := script.settle({})) == ["RENEW a"]:
+            pass
+        assert settled == ["RELEASE a"]
 
 
 def test_a_worker_ends_when_all_its_slots_are_lost(short_waits):
@@ -143,6 +171,14 @@ def test_a_worker_outlasts_its_timeout_and_logs_the_outage_twice(caplog):
             script.receive(None)
         script.receive(CAUGHT_UP)
     assert [" keeps trying" in record.message for record in caplog.records] == [True, False]
+
+
+def test_a_worker_waits_for_its_first_broker_beyond_the_timeout():
+    with working(lambda job: worker.stop(), timeout=0.2) as (script, worker):
+        for _ in range(6):  # The pauses add up to more than the timeout.
+            script.receive(None)
+        script.receive(leases("a"))
+        assert script.settle({}) == ["ACCEPT a"]
 
 
 def test_a_final_error_ends_a_worker():
@@ -260,14 +296,14 @@ def test_a_lost_lease_cancels_its_handler_and_the_job_is_not_accepted(kind):
         assert settled_after_a_loss(script) == ["RETURN a"]
 
 
-def test_a_thread_that_never_sees_the_cancellation_accepts_late():
+def test_a_thread_that_never_asks_whether_it_is_cancelled_accepts_nothing():
     def handle(job):
         worker.stop()
         while not job.is_lost:
             threading.Event().wait(0.005)
 
     with working(handle, almadia) as (script, worker):
-        assert settled_after_a_loss(script) == ["ACCEPT a"]
+        assert settled_after_a_loss(script) == ["RETURN a"]
 
 
 @both

@@ -6,9 +6,12 @@ import math
 from typing import Any, Callable, Iterable
 
 from . import errors
+from ._checkpoints import Checkpoints
 from ._connection import LOG
+from ._ledger import Ledger
 from ._owned import Chunk, Owned
 from ._records import TopicPartition, records_of
+from ._stalls import Stalls
 from .errors import AlmadiaError
 from .v1 import consume_pb2 as pb
 from .v1.record_pb2 import Position
@@ -25,8 +28,9 @@ FAILURES_MAX = 100
 class Assignment:
     """It has no thread, clock or network. The membership's lock guards it."""
 
-    def __init__(self, group: str, auto_commit: bool, say: Callable[..., None]) -> None:
-        self._group, self._auto_commit, self._say = group, auto_commit, say
+    def __init__(self, group: str, auto_commit: bool, ledger: Ledger, say: Callable[..., None]) -> None:
+        self._group, self.auto_commit, self._ledger, self._say = group, auto_commit, ledger, say
+        self.checkpoints, self.stalls = Checkpoints(ledger), Stalls(group)
         self.owned: dict[TopicPartition, Owned] = {}
         self.changes: dict[Owned, None] = {}
         """The partitions whose arrival or end the program must be told of, in order."""
@@ -34,6 +38,8 @@ class Assignment:
         self._sessions: dict[int, Owned] = {}
         self._ready: dict[Owned, None] = {}
         """The partitions that may have a chunk to give, in the order of their turns."""
+        self._released: list[Owned] = []
+        """The revoked partitions that the program has let go, until their last commits are sent."""
         self._owed_bytes, self._has_partition_credit = 0, False
 
     def handle(self, kind: str, part: Any) -> bool:
@@ -65,10 +71,16 @@ class Assignment:
             pass
         elif kind == "progress":
             owned.is_caught_up = part.reason in (pb.WAIT_REASON_CAUGHT_UP, pb.WAIT_REASON_PAUSED)
+            owned.end = max(owned.end, part.high_watermark)
+            if not owned.is_in_hand:
+                owned.finish_seek(self._ledger.mark)
+        elif kind == "data_loss" and part.deletes_missed:
+            LOG.warning("Group %r has missed tombstones of %s, so it may keep keys that were deleted", self._group, owned.source)
         elif kind == "data_loss":
             LOG.warning("Offsets %d to %d of %s were removed unread", part.from_offset, part.to_offset - 1, owned.source)
         elif kind == "partition_error":
             owned.is_caught_up = True
+            self.stalls.unreadable.add(owned)
             self.failures.append(errors.of_failure(part.failure))
         return False
 
@@ -82,7 +94,7 @@ class Assignment:
             owned = self.owned[source] = Owned(source, start)
             self.changes[owned] = None
         owned.session_id, owned.sent, owned.committed = assigned.partition_session_id, start, start
-        self._sessions[owned.session_id] = owned
+        self._sessions[owned.session_id], owned.end = owned, max(owned.end, assigned.high_watermark)
         if not self._has_partition_credit:
             self._say(credit=pb.ConsumeCredit(partition_session_id=owned.session_id, bytes=PARTITION_CREDIT_BYTES))
         if owned.is_paused:
@@ -110,7 +122,9 @@ class Assignment:
         if owned is None or owned.seeks or owned.is_revoking:
             self._grant(owned, part.charged_bytes)
             return
-        owned.chunks.append(Chunk(owned, records_of(*owned.source, part.batches), owned.received, part.next_offset, part.charged_bytes))
+        records = records_of(*owned.source, part.batches, owned.stamp)
+        owned.chunks.append(Chunk(owned, records, owned.received, part.next_offset, part.charged_bytes))
+        owned.end = max(owned.end, part.next_offset, part.high_watermark)
         owned.received, owned.is_caught_up = part.next_offset, part.next_offset >= part.high_watermark
         self.line_up(owned)
 
@@ -123,6 +137,7 @@ class Assignment:
             for chunk in self._chunks_of(owned):
                 chunk.charged_bytes = 0
         self._sessions, self._owed_bytes = {}, 0
+        self.stalls.unreadable.clear()  # The next stream reports them again.
 
     def detached(self) -> list[Owned]:
         return [owned for owned in self.owned.values() if not owned.session_id]
@@ -134,6 +149,7 @@ class Assignment:
             owned.is_gone, owned.session_id = True, 0
             self._drop_chunks(owned)
             self._ready.pop(owned, None)
+            self.stalls.forget(owned)
             if owned.is_told and not owned.is_released:
                 self.changes[owned] = None
             else:
@@ -148,7 +164,7 @@ class Assignment:
         while self._ready:
             del self._ready[owned := next(iter(self._ready))]
             if owned.chunks and owned.is_wanted and not owned.held:
-                owned.processed, owned.seek_target = owned.finished, math.inf
+                owned.processed, owned.seek_target, owned.is_rewound = owned.finished, math.inf, False
                 chunk = owned.held = owned.chunks.popleft()
                 chunk.is_begun = True
                 return chunk
@@ -157,6 +173,7 @@ class Assignment:
     def put_back(self, chunk: Chunk, is_used_up: bool) -> None:
         """Its partition gets the last turn."""
         owned, chunk.owned.held = chunk.owned, None
+        owned.finish_seek(self._ledger.mark)
         if is_used_up:
             self._free(chunk)
         elif not chunk.is_dropped:
@@ -164,13 +181,33 @@ class Assignment:
         self.line_up(owned)
 
     def is_idle(self) -> bool:
-        """Whether all partitions are read to their ends, or paused."""
-        return not self.changes and all(owned.session_id and (owned.is_paused or (owned.is_caught_up and not owned.chunks))
-                                        for owned in self.owned.values())
+        """Whether all partitions are read to their ends, or paused, and no failed output can bring records back."""
+        return not (self.changes or self.checkpoints or self._released) and all(
+            owned.session_id and (owned.is_paused or (owned.is_caught_up and not owned.chunks)) for owned in self.owned.values())
 
     def seek(self, owned: Owned, offset: int) -> None:
-        owned.seek_target, owned.approved = min(owned.seek_target, offset), min(owned.approved, offset)
-        owned.seek_count += 1
+        # The program may seek to its last record to try it again. That must not skip the earlier ones whose output has failed.
+        if owned.is_rewound:
+            offset = min(offset, owned.safe)
+        has_unsafe_work = owned.is_in_hand or owned.finished > owned.safe
+        self._move(owned, offset)
+        self.stalls.forget(owned)
+        if not has_unsafe_work:
+            owned.safe = owned.finished
+
+    def rewind(self) -> list[Owned]:
+        """Returns to the safe offsets, because output has failed. Returns the partitions whose work is void."""
+        void = [owned for owned in self.owned.values() if owned.is_in_hand or owned.finished > owned.safe]
+        for owned in void:
+            owned.is_rewound = True
+            self._move(owned, owned.safe)
+        return void
+
+    def _move(self, owned: Owned, offset: int) -> None:
+        owned.seek(offset)
+        self.checkpoints.limit(owned, offset)
+        if not owned.is_in_hand:
+            owned.finish_seek(self._ledger.mark)
         self._drop_chunks(owned)
         self._read_from(owned, offset)
 
@@ -185,34 +222,48 @@ class Assignment:
                 self._read_from(owned, owned.received)
             for chunk in self._chunks_of(owned):
                 self._free(chunk)
-        elif ids:
-            self._say(resume=pb.ConsumeResume(partition_session_ids=ids))
+        else:
+            self.stalls.end_back_off(owned)
+            if ids:
+                self._say(resume=pb.ConsumeResume(partition_session_ids=ids))
         self.line_up(owned)
 
     def release(self, owned: Owned) -> None:
-        """Hands a revoked partition over. Its last commit must have been sent."""
-        if owned.session_id and owned.is_revoking:
-            self._say(revoke_done=pb.ConsumeRevokeDone(partition_session_ids=[owned.session_id]))
+        """Hands a revoked partition over, once its last commit is sent."""
+        self._released.append(owned)
 
     def goal_of(self, owned: Owned) -> int:
-        """The offset to commit."""
-        return owned.finished if self._auto_commit else owned.approved
+        """The offset to commit when its output is stored."""
+        return owned.finished if self.auto_commit else owned.approved
 
-    def due(self) -> list[Owned]:
-        return [owned for owned in self._sessions.values() if self.goal_of(owned) > owned.sent]
+    def checkpoint(self, mark: int = 0) -> None:
+        """Notes the goals, which wait for the output of their work, and for all records before the mark."""
+        goals = {owned: goal for owned in self.owned.values() if (goal := self.goal_of(owned)) > owned.safe}
+        self.checkpoints.add(goals, max([mark, *(owned.mark for owned in goals)]))
+
+    def has_unconfirmed(self) -> bool:
+        return any(owned.committed < self.goal_of(owned) and not owned.refusal for owned in self.owned.values())
 
     def commit(self, **transaction: Any) -> None:
-        due = self.due()
+        """Sends the safe offsets, and hands over the partitions that have waited for that."""
+        due = [owned for owned in self._sessions.values() if min(owned.safe, self.goal_of(owned)) > owned.sent]
         for owned in due:
-            owned.sent, owned.refusal = self.goal_of(owned), None
+            owned.sent, owned.refusal = min(owned.safe, self.goal_of(owned)), None
         offsets = [pb.SessionOffset(partition_session_id=owned.session_id, next_offset=owned.sent) for owned in due]
         # A transaction cannot be split.
         step = max(1, len(offsets)) if transaction else COMMIT_OFFSETS_MAX
         for first in range(0, len(offsets), step):
             self._say(commit=pb.ConsumeCommit(offsets=offsets[first:first + step], **transaction))
+        released, self._released = [owned for owned in self._released if owned.session_id and owned.is_revoking], []
+        for owned in released:
+            if self.goal_of(owned) > owned.sent:
+                self._released.append(owned)
+            else:
+                self._say(revoke_done=pb.ConsumeRevokeDone(partition_session_ids=[owned.session_id]))
 
     def _read_from(self, owned: Owned, offset: int) -> None:
         owned.received, owned.is_caught_up = offset, False
+        self.stalls.unreadable.discard(owned)
         if owned.session_id and not owned.is_revoking:
             owned.seeks += 1
             self._say(seek=pb.ConsumeSeek(partition_session_id=owned.session_id, position=Position(offset=offset)))

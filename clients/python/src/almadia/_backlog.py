@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The records of a producer that are not acknowledged, and its failures that nobody has seen."""
 
-import threading
-
 from ._batch import Batch
 from ._connection import LOG, Connection
 from ._records import Compression, check_compression
@@ -14,26 +12,29 @@ UNSEEN_FAILURES_MAX = 1000
 
 
 class Backlog:
-    """What a producer's lanes share. Its lock guards them all."""
+    """What a producer's lanes share. The ledger's lock guards them all."""
 
     _is_shared = False
     """Whether its callers are unrelated, so that `send` raises no error of earlier records."""
 
     def __init__(self, connection: Connection, compression: Compression) -> None:
         self._connection, self._rules, self._compression = connection, connection.rules, check_compression(compression)
-        self._is_closed = False
+        self._ledger, self._is_closed = connection.ledger, False
         self._reset()
 
     def _reset(self) -> None:
-        self._lock = threading.Lock()
+        self._lock = self._ledger.lock
         self._unacked: dict[Batch, None] = {}
         self._failed: list[Batch] = []
         self._is_halted = self._is_closed
         """Whether the next `send` must look for an error to raise."""
         self._buffered_bytes = 0
 
+    def _track(self, batch: Batch) -> None:
+        self._unacked[batch] = self._ledger.unsettled[batch] = None
+
     def _settle(self, batch: Batch) -> None:
-        del self._unacked[batch]
+        del self._unacked[batch], self._ledger.unsettled[batch]
         self._buffered_bytes -= batch.bytes + RECORD_OVERHEAD_BYTES * len(batch.records)
         batch.records = []
         batch.done.set_result(None)
@@ -43,16 +44,17 @@ class Backlog:
         count = sum(len(batch.records) for batch in batches)
         cause = batches[0].error and batches[0].error.__cause__
         LOG.error("%s for %r failed: %s", "A record" if count == 1 else f"{count} records", topic, batches[0].error, exc_info=cause)
-        unseen = [batch for batch in self._failed if not batch.is_reported] + batches
-        self._failed = sorted(unseen, key=lambda batch: not batch.is_in_doubt)[:UNSEEN_FAILURES_MAX]
+        unseen = [batch for batch in self._failed if not batch.is_seen()] + batches
+        self._failed = sorted(unseen, key=lambda batch: (batch.is_awaited(), not batch.is_in_doubt))[:UNSEEN_FAILURES_MAX]
         if not is_alone and not self._is_shared:
             self._is_halted = True
         for batch in batches:
             batch.is_alone = is_alone
+            self._ledger.note_failure(batch)
             self._settle(batch)
 
     def _raise_failure(self, *, is_for_send: bool = False) -> None:
         due = [batch for batch in self._failed if not (is_for_send and batch.is_alone)]
         self._failed, self._is_halted = [batch for batch in self._failed if is_for_send and batch.is_alone], self._is_closed
-        if unseen := [batch.error for batch in due if batch.error and not batch.is_reported]:
+        if unseen := [batch.error for batch in due if batch.error and not batch.is_seen()]:
             raise unseen[0].with_outcome(any(error.outcome == "UNKNOWN" for error in unseen))

@@ -4,6 +4,7 @@
 from concurrent.futures import Future
 from typing import Any, Generator, NamedTuple, Sequence
 
+from . import errors
 from ._steps import Steps, Wait, run, run_async
 from .errors import AlmadiaError
 from .v1.record_pb2 import WRITE_OUTCOME_DUPLICATE
@@ -25,6 +26,14 @@ class Stored(Place):
         """Whether the broker had the record already: by its record_id, or from an attempt whose answer was lost."""
         return isinstance(self, Duplicate)
 
+    def result(self) -> "Stored":
+        """Returns itself, as awaiting it does. So the same code can handle a record that is stored and a `Delivery`."""
+        return self
+
+    def __await__(self) -> Generator[Any, None, "Stored"]:
+        yield from ()
+        return self
+
 
 class Duplicate(Stored):
     __slots__ = ()
@@ -37,13 +46,21 @@ class Batch:
     def __init__(self, partition: int | None, deadline: float) -> None:
         self.partition, self.deadline = partition, deadline
         self.records: list[bytes] = []
+        self.numbers: list[int] = []
+        """The ledger's number of each record."""
+        self.jobs: dict[int, object] = {}
+        """By a record's number: the job whose handler has queued it."""
+        self.awaited: set[int] = set()
+        """The numbers of the records for which the program waits, or has waited to the end."""
         self.bytes = self.id = self.first_sequence = 0
         self.is_spread = False
         """Whether the producer has chosen the partition."""
         self.is_in_doubt = False
         self.done: Future[None] = Future()
         self.error: AlmadiaError | None = None
-        self.is_reported = self.is_alone = False
+        self.is_reported = False
+        """Whether another call than `result` has raised its error."""
+        self.is_alone = False
         self.results: Any = ()
         self.heirs: Sequence[Batch] = ()
         """The batches that have its records after a split."""
@@ -56,9 +73,17 @@ class Batch:
         for heir, indexes in zip(self.heirs, groups):
             heir.records, heir.is_spread = [self.records[index] for index in indexes], self.is_spread
             heir.bytes = sum(map(len, heir.records))
+            heir.numbers, heir.jobs, heir.awaited = [self.numbers[index] for index in indexes], self.jobs, self.awaited
             self._moved.update((index, (heir, at)) for at, index in enumerate(indexes))
         self.records, self.bytes = [], 0
         return self.heirs
+
+    def is_awaited(self) -> bool:
+        return self.awaited.issuperset(self.numbers)
+
+    def is_seen(self) -> bool:
+        """Whether the program knows that each of its records has failed."""
+        return self.is_reported or self.is_awaited()
 
     def ended(self) -> Steps[None]:
         # After a fork, a batch of the parent has an error and is never done.
@@ -68,14 +93,24 @@ class Batch:
             yield from heir.ended()
 
     def place_of(self, index: int) -> Steps[Stored]:
-        if not self.error and not self.done.done():
-            yield Wait(self.done)
-        if self.heirs:
-            heir, at = self._moved[index]
-            return (yield from heir.place_of(at))
-        if self.error:
-            self.is_reported = True
-            raise self.error
+        # The wait counts from its start, because a commit may look at the failure before the waiter wakes.
+        self.awaited.add(number := self.numbers[index])
+        batch = self
+        try:
+            while True:
+                if not batch.error and not batch.done.done():
+                    yield Wait(batch.done)
+                if not batch.heirs:
+                    break
+                batch, index = batch._moved[index]
+        except BaseException:
+            self.awaited.discard(number)
+            raise
+        if batch.error:
+            raise errors.copy_of(batch.error)
+        return batch._place(index)
+
+    def _place(self, index: int) -> Stored:
         self._places = self._places or {
             record: kind(part.partition, part.record_offsets[at] if part.record_offsets else
                          part.first_offset + at if part.first_offset >= 0 else -1)

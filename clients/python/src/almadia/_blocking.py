@@ -100,8 +100,8 @@ class Consumer(ConsumerCore, _Records):
     def run(self, handler: Callable[[Record], object], concurrency: int = 1) -> None:
         """Calls the handler for each record until `stop` or the idle timeout: in order within a partition, and for so many at a time.
 
-        A record counts as processed when its handler returns. If one raises, the other calls end and `run` raises that error. Its record
-        comes again.
+        A record counts as processed when its handler returns. If it raises, the record comes again after a back-off, and the other
+        partitions go on.
         """
         def serve() -> None:
             try:
@@ -112,11 +112,14 @@ class Consumer(ConsumerCore, _Records):
         self._begin_run(handler, concurrency)
         failures: list[BaseException] = []
         threads = [threading.Thread(target=serve, name="almadia-handler", daemon=True) for _ in range(concurrency - 1)]
-        for thread in threads:
-            thread.start()
-        serve()
-        for thread in threads:
-            thread.join()
+        try:
+            for thread in threads:
+                thread.start()
+            serve()
+            for thread in threads:
+                thread.join()
+        finally:
+            self._end_run()
         if failures:
             raise failures[0]
 
@@ -190,7 +193,7 @@ class Worker(WorkerCore):
         while (taken := self._jobs.get()) is not None:
             (job, done), raised = taken, None
             try:
-                if inspect.iscoroutine(result := self._handler(job)):
+                if inspect.iscoroutine(result := job._run(self._handler)):
                     result.close()
                     job._choice = settlement(job, SETTLE_ACTION_RETURN)
                     self._fail(TypeError("an async handler needs almadia.aio.Client"))
@@ -238,14 +241,15 @@ class Client(ClientCore):
     list_queue_groups = blocking(ClientCore._list_queue_groups)
     update_queue_group = blocking(ClientCore._update_queue_group)
     delete_queue_group = blocking(ClientCore._delete_queue_group)
+    flush = blocking(ClientCore._flush)
     close = blocking(ClientCore._close)
 
     def send(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
              timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None, deliver_at: datetime.datetime | None = None,
              **unknown: NoReturn) -> Delivery:
-        """Queues a record in a producer that all threads and tasks share, and that `close` flushes.
+        """Queues a record in a producer that all threads and tasks share, and that `flush` and `close` wait for.
 
-        The errors of other records are logged and raised by `close`, never by this call.
+        The errors of other records are logged and raised by `flush` or `close`, never by this call.
         """
         if unknown:
             check_keywords(self.send, unknown)

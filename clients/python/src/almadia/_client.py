@@ -3,7 +3,7 @@
 
 import os
 import pathlib
-from typing import Any, Callable, Concatenate, Iterable, Mapping, Sequence
+from typing import Any, Callable, Concatenate, Iterable, Iterator, Mapping, Sequence
 
 import grpc
 from google.protobuf.field_mask_pb2 import FieldMask
@@ -11,9 +11,10 @@ from google.protobuf.message import Message
 
 from . import _process
 from ._connection import LOG, Connection, M
+from ._member_handle import MemberHandle
 from ._options import check_keywords, refuse_unknown, seconds_of, strict
 from ._producer import ProducerCore, ProducerHandle
-from ._reader import Start, position_of
+from ._reader import ReaderCore, Start, position_of
 from ._records import Data, Record, encode
 from ._schemas import DecodedData, DecodedRecord, decode_all, encode_all
 from ._steps import P, Steps, T
@@ -180,32 +181,37 @@ class ClientCore:
         """
         return decode_all(self._connection, records, message_name)
 
+    def _flush(self) -> Steps[None]:
+        """Waits until all records sent so far are stored, by any producer. Raises a failure that nobody has seen, once."""
+        return _run_all(child._flush() for child in list(self._connection.children) if isinstance(child, ProducerCore))
+
     def _close(self) -> Steps[None]:
-        """Closes the workers, producers, readers and consumers that are still open, and then the connections."""
+        """Closes the workers and consumers, which commit and leave. Then flushes the producers, and closes the connections."""
         try:
-            # Running handlers may still use the others.
-            workers = [child for child in list(self._connection.children) if isinstance(child, WorkerCore)]
-            for worker in workers:
-                worker.stop()
-            for worker in workers:
-                yield from worker._close()
-            # Offsets are committed only after the records that were produced for them are stored.
-            children = list(self._connection.children)
-            yield from _close_all([child for child in children if isinstance(child, ProducerCore)])
-            yield from _close_all([child for child in children if not isinstance(child, ProducerCore)])
+            yield from _run_all(self._closings())
         finally:
             self._connection.close()
 
+    def _closings(self) -> Iterator[Steps[None]]:
+        children = self._connection.children
+        for child in list(children):
+            if isinstance(child, (WorkerCore, MemberHandle)):
+                child.stop()
+        # Running handlers may still use the later kinds, and create them.
+        kinds: tuple[Any, ...] = WorkerCore, MemberHandle, ReaderCore, ProducerCore
+        for kind in kinds:
+            yield from (child._close() for child in list(children) if isinstance(child, kind))
 
-def _close_all(children: list[Any]) -> Steps[None]:
+
+def _run_all(operations: Iterable[Steps[None]]) -> Steps[None]:
     """The failure of one must not cost the others their records or offsets. The first is raised."""
     failure = None
-    for child in children:
+    for operation in operations:
         try:
-            yield from child._close()
+            yield from operation
         except Exception as error:
             if failure:
-                LOG.error("Closing has failed once more", exc_info=error)
+                LOG.error("The same call has failed once more", exc_info=error)
             failure = failure or error
     if failure:
         raise failure

@@ -18,6 +18,7 @@ from google.protobuf.message import Message
 
 from . import _process, errors
 from ._addresses import CHECK_SECONDS, Addresses
+from ._ledger import Ledger
 from ._rules import Rules
 from ._steps import Steps, Wait
 from .errors import AlmadiaError
@@ -89,7 +90,7 @@ class Connection:
         """The producers, readers, consumers and workers that are not closed."""
         self.epochs: dict[str, int] = {}
         """The transactional producers that this client has taken over."""
-        self.addresses, self.rules = Addresses(servers, self._probe), Rules(self)
+        self.addresses, self.rules, self.ledger = Addresses(servers, self._probe), Rules(self), Ledger()
         self._tls, self._token = tls, token
         self._channels: dict[str, grpc.Channel] = {}
         self.calls: dict[object, Any] = {}

@@ -1,35 +1,33 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The program's side of a member of a consumer group: its loops, callbacks and commits."""
+"""The program's side of a member of a consumer group: its loops, handlers and callbacks."""
 
-import dataclasses
 import datetime
 import fnmatch
 import inspect
-import itertools
 import math
 import operator
 import socket
 import time
-from typing import Any, Callable, Sequence
+from typing import Awaitable, Callable, Sequence, TypeGuard
 
 from . import errors
+from ._batch import Delivery, Stored
+from ._commits import Commits
 from ._connection import LOG, Connection
-from ._membership import COMMIT_SECONDS, RESUME_SECONDS, Membership
+from ._hand import HANDLED
+from ._member_handle import MemberHandle
+from ._membership import CLOSE_SECONDS, RESUME_SECONDS, Membership
 from ._options import seconds_of
 from ._owned import Chunk, Owned
 from ._reader import Start, position_of
-from ._records import Compression, Data, Headers, Record, TopicPartition, serialize
-from ._rules import Delay, due_ms_of
-from ._source import Source
+from ._records import Compression, Record, TopicPartition
 from ._steps import Steps, T, Wait
-from ._transaction import Staging
 from .errors import AlmadiaError
 from .v1 import consume_pb2 as pb, consumer_service_pb2 as reads, group_service_pb2 as groups
 from .v1.record_pb2 import ON_DATA_LOSS_FAIL, ON_DATA_LOSS_SKIP
-from .v1.transaction_service_pb2 import BeginTransactionRequest
 
-# A supervisor does not wait much longer for a stop.
-CLOSE_SECONDS = 30.0
+# So much of a close may pass in waiting for running handlers.
+HANDLERS_SECONDS = 20.0
 # So often a loop whose idle_timeout is over asks whether its group has settled.
 SETTLE_SECONDS = 0.5
 # A group that has no partitions so long after a join reads only topics that do not exist.
@@ -39,61 +37,50 @@ Listener = Callable[[TopicPartition], object]
 Handler = Callable[[Record], object]
 
 
-@dataclasses.dataclass
-class Share:
-    """A partition's part of a batch."""
-    records: list[Record]
-    next_offset: int
-    seeks: int
-
-
-class ConsumerCore(Source):
+class ConsumerCore(Commits):
     def __init__(self, connection: Connection, group: str, topics: str | Sequence[str], *, start: Start = "earliest",
                  exactly_once: bool = False, member_id: str = "", skip_lost: bool = False, idle_timeout: float | None = None,
                  on_assign: Listener | None = None, on_revoke: Listener | None = None, compression: Compression = "none",
-                 auto_commit: bool = True, resume_window: float = 3, revoke_timeout: float = 30, session_timeout: float = 40) -> None:
+                 auto_commit: bool = True, resume_window: float = 3, revoke_timeout: float = 30, session_timeout: float = 40,
+                 stall_limit: float | None = None) -> None:
         """Joins a group. A record or batch counts as processed when its loop asks for the next one, or you call `commit`.
 
         One name with * or ? in `topics` is a pattern. `start` is for partitions without a committed offset. With `exactly_once`, what you
         `send` is committed together with the offsets. Without `auto_commit`, only `commit` commits. The listeners run between two records.
+        With a `stall_limit`, the group evicts the member if it holds records for so many seconds without progress.
         """
         if exactly_once and not auto_commit:
             raise ValueError("exactly_once needs auto_commit, which commits results with their offsets; use batches() for bulk work")
         names = [topics] if isinstance(topics, str) else list(topics)
         is_pattern = len(names) == 1 and ("*" in names[0] or "?" in names[0])
+        stall_seconds = seconds_of("stall_limit", stall_limit, may_be_zero=False)
         opening = pb.ConsumeOpen(
             group=group, topics=() if is_pattern else names, topic_glob=names[0] if is_pattern else "", member_id=member_id,
             member_name=socket.gethostname(), initial_position=position_of(start),
             delivery=pb.DELIVERY_MODE_EXACTLY_ONCE if exactly_once else pb.DELIVERY_MODE_AT_LEAST_ONCE,
             on_data_loss=ON_DATA_LOSS_SKIP if skip_lost else ON_DATA_LOSS_FAIL, resume_window_ms=_ms_of("resume_window", resume_window, 0),
             revoke_timeout_ms=_ms_of("revoke_timeout", revoke_timeout, 0.001),
-            session_timeout_ms=_ms_of("session_timeout", session_timeout, 1))
-        self._connection, self._group, self._member = connection, group, Membership(connection, opening, auto_commit)
-        self._assignment, self._lock = self._member.assignment, self._member.lock
-        self._exactly_once, self._on_assign, self._on_revoke, self._compression = exactly_once, on_assign, on_revoke, compression
+            session_timeout_ms=_ms_of("session_timeout", session_timeout, 1),
+            stall_limit_ms=0 if stall_seconds == math.inf else math.ceil(stall_seconds * 1000))
+        # A consumer with an idle timeout is meant to end, so it does not wait for its first broker for ever.
+        super().__init__(connection, Membership(connection, opening, auto_commit, waits_for_brokers=idle_timeout is None), compression)
+        self._on_assign, self._on_revoke = on_assign, on_revoke
         self._idle_timeout = math.inf if idle_timeout is None else idle_timeout
-        self._told: dict[TopicPartition, Owned] = {}
-        """The partitions that the program knows as its own."""
-        self._chunk: Chunk | None = None
-        self._record: Record | None = None
-        """The record in hand, which is of `_chunk`."""
-        self._gathered: dict[Owned, Share] = {}
-        self._batch: dict[Owned, Share] = {}
-        """The batch in hand."""
-        self._results, self._generation = self._new_results(), 0
-        self._undo_results: Callable[[], bool] | None = None
-        """Removes the results of the record or batch in hand."""
-        self._commit_time = self._active_time = self._busy_time = 0.0
-        self._wake_time = math.inf
+        self._active_time = self._busy_time = 0.0
         self._handlers = 0
         """How many handler calls run."""
-        self._is_stopped = self._is_halted = self._has_looped = self._has_batches = self._is_attending = self._is_closing = False
-        connection.children.add(self)
+        self._is_stopped = self._is_halted = self._is_cancelled = self._has_looped = self._has_batches = False
+        self._handle = MemberHandle(connection, self, self._member)
 
     @property
     def assignment(self) -> list[TopicPartition]:
         with self._lock:
             return sorted(self._told)
+
+    def stopped_partitions(self) -> list[TopicPartition]:
+        """The partitions that a failure holds up: of a handler, of its output, or of reading them."""
+        with self._lock:
+            return sorted(owned.source for owned in self._assignment.stalls.partitions())
 
     def stop(self) -> None:
         """Ends the iteration. Any thread or signal handler may call it."""
@@ -105,46 +92,48 @@ class ConsumerCore(Source):
         self._pause(partitions, True)
 
     def resume(self, *partitions: TopicPartition | Record) -> None:
-        """Goes on where these partitions, or all, were paused."""
+        """Goes on where these partitions, or all, were paused. It also ends their back-off."""
         self._pause(partitions, False)
 
     def _pause(self, partitions: Sequence[TopicPartition | Record], is_paused: bool) -> None:
         with self._lock:
-            for owned in [self._own(each) for each in partitions or self._told]:
+            for owned in filter(None, [self._own(each) for each in partitions or self._told]):
                 self._assignment.pause(owned, is_paused)
         self._member.alert()
 
     def _seek(self, partition: TopicPartition | Record, to: int | Start) -> Steps[None]:
-        """Reads a partition from an offset, "earliest", "latest" or a datetime. Records from there on no longer count as processed."""
+        """Reads a partition from an offset, "earliest", "latest" or a datetime. Records from there on no longer count as processed.
+
+        Nor do the records of other partitions in the batch in hand, which come again.
+        """
         if self._exactly_once:
             raise ValueError("with exactly_once, a seek would repeat or skip results; use `almadia groups seek`")
-        owned = self._own(partition)
+        with self._lock:
+            self._return_batch()
+        if (owned := self._own(partition)) is None:
+            return
+        end = 0
         if isinstance(to, (str, datetime.datetime)):
             request = reads.ResolveOffsetsRequest(topic=owned.source.topic, partitions=[owned.source.partition], position=position_of(to))
             [found] = (yield from self._connection.call("ConsumerService/ResolveOffsets", request, reads.ResolveOffsetsResponse)).offsets
             if found.HasField("failure"):
                 raise errors.of_failure(found.failure)
-            offset = int(found.offset)
+            offset = end = int(found.offset)
         elif (offset := operator.index(to)) < 0:
             raise ValueError(f"an offset is at least 0, not {offset}")
         with self._lock:
+            owned.end = max(owned.end, end)
             self._assignment.seek(owned, offset)
         self._member.alert()
 
-    def _own(self, partition: TopicPartition | Record) -> Owned:
+    def _own(self, partition: TopicPartition | Record) -> Owned | None:
+        """A partition can move at any time, so a foreign one is no error."""
         source = TopicPartition(partition.topic, partition.partition) if isinstance(partition, Record) else TopicPartition(*partition)
-        if (owned := self._told.get(source)) is None:
-            raise ValueError(f"partition {source.partition} of {source.topic!r} is not assigned to this consumer")
-        return owned
-
-    def _is_listening(self) -> bool:
-        return self._member.is_running
+        return self._told.get(source)
 
     def _leave_parent(self) -> None:
-        if self._member.has_begun:
-            self._connection.children.discard(self)
-            # Another thread of the parent may have held the lock, so this process must not touch the state.
-            self._is_inherited, self._member.is_running, self._record, self._batch, self._chunk = True, False, None, {}, None
+        # Another thread of the parent may have held the lock, so this process must not touch the state.
+        self._is_inherited, self._record, self._batch, self._chunk = True, None, {}, None
 
     def _start(self) -> Steps[None]:
         """Waits until the member is in the group."""
@@ -162,28 +151,10 @@ class ConsumerCore(Source):
 
     # The three ways to get records.
 
-    def _take(self) -> Record | None:
-        """This runs for every record, so it takes no lock."""
-        record, chunk = self._record, self._chunk
-        if record is None or chunk is None:
-            return None
-        chunk.owned.processed, self._undo_results = record.offset + 1, None
-        record = self._record = None if self._member.wants_attention else next(chunk.records, None)
-        return record
-
     def _next(self) -> Steps[Record | None]:
         if self._has_batches:
             raise ValueError("this consumer reads batches, so it cannot also read single records")
         return self._repeat(self._pick_up)
-
-    def _pick_up(self) -> Record | None:
-        while chunk := self._assignment.take():
-            if (record := next(chunk.records, None)) is not None:
-                self._chunk, self._record = chunk, record
-                return record
-            chunk.owned.processed = chunk.next_offset
-            self._assignment.put_back(chunk, is_used_up=True)
-        return None
 
     def _check_batches(self, max_records: int, max_wait: float) -> None:
         if not isinstance(max_records, int) or max_records < 1:
@@ -196,28 +167,6 @@ class ConsumerCore(Source):
         self._has_batches, self._commit_time = True, 0.0
         return self._repeat(lambda: self._gather(max_records, max_wait))
 
-    def _gather(self, max_records: int, max_wait: float) -> list[Record] | None:
-        """Gathered records move no offset. They are dropped with their partition, and by a seek."""
-        self._gathered = {owned: share for owned, share in self._gathered.items()
-                          if share.seeks == owned.seek_count and not (owned.is_revoking or owned.is_gone)}
-        self._return([owned for owned in self._gathered if not owned.is_wanted], self._gathered)
-        room = max_records - sum(len(share.records) for share in self._gathered.values())
-        while room > 0 and (chunk := self._assignment.take()):
-            owned, records = chunk.owned, list(itertools.islice(chunk.records, room))
-            is_used_up, room = len(records) < room, room - len(records)
-            if records or owned in self._gathered:
-                share = self._gathered.setdefault(owned, Share([], 0, owned.seek_count))
-                share.records += records
-                share.next_offset = chunk.next_offset if is_used_up else records[-1].offset + 1
-            else:
-                owned.processed = chunk.next_offset
-            self._assignment.put_back(chunk, is_used_up)
-        self._wake_time = min(self._wake_time, time.monotonic() + seconds_of("max_wait", max_wait)) if self._gathered else math.inf
-        if room > 0 and time.monotonic() < self._wake_time:
-            return None
-        self._batch, self._gathered, self._wake_time = self._gathered, {}, math.inf
-        return [record for share in self._batch.values() for record in share.records]
-
     def _begin_run(self, handler: Handler, concurrency: int) -> None:
         if self._exactly_once:
             raise ValueError("exactly_once needs a loop over the records or batches, in which `send` adds their results")
@@ -227,85 +176,81 @@ class ConsumerCore(Source):
             raise TypeError("the handler is a generator, which nothing would run")
         self._take_back()
         with self._lock:
-            self._return(list(self._gathered), self._gathered)
-        self._is_halted, self._has_looped = False, True
+            self._raise_output_failure()
+            while self._gathered:
+                self._return(*self._gathered.popitem())
+            self._member.is_serving, self._concurrency, self._wake_time = True, concurrency, math.inf
+        self._is_halted, self._is_cancelled, self._has_looped = False, False, True
+
+    def _cancel_run(self) -> None:
+        self._is_cancelled = self._is_halted = True
+
+    def _end_run(self) -> None:
+        with self._lock:
+            self._member.is_serving, self._wake_time = False, math.inf
+            for owned in self._assignment.stalls.end_all_back_offs():
+                self._assignment.line_up(owned)
 
     def _serve(self, handler: Handler) -> Steps[None]:
         """One of the threads or tasks of `run`. When one of them ends, the others end after their records."""
         try:
             while chunk := (yield from self._repeat(self._hold)):
-                record = None
-                try:
-                    # A turn ends at each tick, so that all partitions get theirs.
-                    owned, tick = chunk.owned, self._member.ticks
-                    while (owned.is_wanted and not (chunk.is_dropped or self._is_stopped or self._is_halted) and tick == self._member.ticks
-                           and (record := next(chunk.records, None)) is not None):
-                        if inspect.isawaitable(result := handler(record)):
-                            yield result
-                        owned.processed, record = record.offset + 1, None
-                finally:
-                    with self._lock:
-                        self._handlers -= 1
-                        self._is_halted |= record is not None
-                        self._put_back(chunk, record)
-                    self._member.alert()
+                yield from self._take_turn(chunk, handler)
                 yield Wait(None, 0)
         finally:
             self._halt()
 
     def _hold(self) -> Chunk | None:
+        for owned in self._assignment.stalls.end_due_back_offs(time.monotonic()):
+            self._assignment.line_up(owned)
+        self._wake_time = self._assignment.stalls.next_retry_time()
         chunk = self._assignment.take()
         self._handlers += chunk is not None
         return chunk
+
+    def _take_turn(self, chunk: Chunk, handler: Handler) -> Steps[None]:
+        """A turn ends at each tick, so that all partitions get theirs."""
+        owned, member, ledger, tick = chunk.owned, self._member, self._ledger, self._member.ticks
+        record, failure, has_advanced = None, None, False
+        try:
+            while (owned.is_wanted and not (chunk.is_dropped or self._is_stopped or self._is_halted) and tick == member.ticks
+                   and (record := next(chunk.records, None)) is not None):
+                owned.handled = record
+                HANDLED.set(record)
+                if (result := handler(record)) is not None and _must_await(result):
+                    yield result
+                    if self._is_cancelled:
+                        break
+                owned.mark = ledger.mark
+                owned.processed, record, has_advanced = record.offset + 1, None, True
+        except Exception as error:
+            failure = error
+        finally:
+            with self._lock:
+                self._handlers -= 1
+                owned.handled, owned.is_rewound, stalls = None, False, self._assignment.stalls
+                if has_advanced:
+                    stalls.note_progress(owned)
+                if record is not None and failure is not None:
+                    stalls.note_failed_handler(owned, record.offset, failure, time.monotonic())
+                    if record.offset < owned.seek_target < math.inf:  # The program has skipped the record.
+                        stalls.end_back_off(owned)
+                else:
+                    self._is_halted |= record is not None
+                self._put_back(chunk, record)
+            member.alert()
+        if failure is not None and record is None:  # It is not the handler's.
+            raise failure
 
     def _halt(self) -> None:
         self._is_halted = True
         self._member.alert()
 
-    # What is in hand.
-
-    def _put_down(self) -> None:
-        """Counts the record or batch in hand as processed."""
-        with self._lock:
-            if self._record is not None and self._chunk:
-                self._chunk.owned.processed = self._record.offset + 1
-            for owned, share in self._batch.items():
-                owned.processed = share.next_offset
-            self._record, self._batch, self._undo_results = None, {}, None
-
     def _begin_loop(self) -> None:
         """An earlier loop has ended at what is in hand, perhaps by an exception. The first loop goes on after calls of `next`."""
         if self._has_looped:
             self._take_back()
-        self._has_looped = True
-
-    def _take_back(self) -> None:
-        """The record or batch in hand comes again, without its results."""
-        if self._is_inherited:
-            return
-        with self._lock:
-            if self._chunk:
-                self._put_back(self._chunk, self._record)
-            self._return(list(self._batch), self._batch)
-            undo, self._chunk, self._record, self._undo_results, self._is_halted = self._undo_results, None, None, None, False
-        if undo and not undo():
-            self._member.start_over()
-
-    def _put_back(self, chunk: Chunk, unprocessed: Record | None) -> None:
-        first = next(chunk.records, None) if unprocessed is None else unprocessed
-        if first is not None:
-            chunk.put_first(first)
-        elif not chunk.is_dropped:
-            chunk.owned.processed = chunk.next_offset
-        self._assignment.put_back(chunk, is_used_up=first is None)
-
-    def _return(self, partitions: list[Owned], shares: dict[Owned, Share]) -> None:
-        """Moves their shares of a batch back to the front of their buffers."""
-        for owned in partitions:
-            share = shares.pop(owned)
-            if share.seeks == owned.seek_count and not (owned.is_revoking or owned.is_gone):
-                owned.chunks.appendleft(Chunk(owned, iter(share.records), share.records[0].offset, share.next_offset, is_begun=True))
-                self._assignment.line_up(owned)
+        self._has_looped, self._is_halted = True, False
 
     # Between two records.
 
@@ -327,6 +272,7 @@ class ConsumerCore(Source):
             if time.monotonic() >= self._commit_time:
                 yield from self._send_commit()
             with self._lock:
+                self._raise_output_failure()
                 if self._assignment.failures:
                     raise self._assignment.failures.popleft()
                 if (result := advance()) is not None:
@@ -413,131 +359,74 @@ class ConsumerCore(Source):
             with self._lock:
                 owned.is_released = True
                 del self._told[owned.source]
-            yield from self._tell(self._on_revoke, owned)
-        yield from self._send_commit()
+                self._finished_at_revoke = {**self._finished(), owned: owned.finished}
+            try:
+                yield from self._tell(self._on_revoke, owned)
+            except AlmadiaError as error:
+                # The partitions of `run` are backing off for that failure already.
+                if not (self._member.is_serving and "failed_output" in error.metadata):
+                    raise
+            finally:
+                self._finished_at_revoke = None
+        yield from self._send_commit(self._ledger.mark if self._on_revoke else 0)
         with self._lock:
             self._assignment.release(owned)
             self._assignment.changes.pop(owned, None)
+        yield from self._send_commit()
 
     def _tell(self, listener: Listener | None, owned: Owned) -> Steps[None]:
-        if listener and inspect.isawaitable(result := listener(owned.source)):
+        if listener and _must_await(result := listener(owned.source)):
             yield result
-
-    # Commits.
-
-    def _new_results(self) -> Staging:
-        return Staging(self._connection, BeginTransactionRequest(group=self._group), self._compression)
-
-    def _send_commit(self) -> Steps[None]:
-        """Exactly once, no record may be in hand."""
-        self._commit_time = time.monotonic() + COMMIT_SECONDS
-        with self._lock:
-            if not self._exactly_once:
-                self._assignment.commit()
-                return
-            if self._generation != self._member.generation or not self._assignment.due():
-                return
-        results, self._results = self._results, self._new_results()
-        handle = yield from self._or_start_over(results.flush())
-        with self._lock:
-            if self._generation == self._member.generation:
-                self._assignment.commit(transaction=handle, receipts=results.receipts, record_count=results.record_count)
-
-    def _or_start_over(self, steps: Steps[Any]) -> Steps[Any]:
-        """If results may be missing, their offsets must not be committed."""
-        try:
-            return (yield from steps)
-        except BaseException:
-            self._member.start_over()
-            raise
-
-    def _send(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
-              timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None,
-              deliver_at: datetime.datetime | None = None) -> Steps[None]:
-        """Writes a result of the record or batch in hand. It counts if and only if that offset is committed."""
-        if not self._exactly_once or (self._record is None and not self._batch):
-            raise ValueError("send needs a consumer with exactly_once=True, and a record that is not committed yet")
-        if record_id or delay is not None or deliver_at is not None:
-            record = yield from self._connection.rules.checked_record(topic, value, key, headers, timestamp_ms, record_id,
-                                                                      due_ms_of(delay, deliver_at))
-        else:
-            record = serialize(value, key, headers, timestamp_ms, None, topic)
-        if self._generation == self._member.generation:
-            self._undo_results = self._undo_results or self._results.mark()
-            yield from self._or_start_over(self._results.add(topic, partition, record))
-
-    def _commit(self) -> Steps[None]:
-        """Commits all records that you have received, and waits for the answer. After an error they may be delivered again.
-
-        It does not pass the target of a seek. With `run`, it covers the records whose handler has returned.
-        """
-        if self not in self._connection.children and not self._is_closing:
-            raise ValueError("the consumer was used before a fork" if self._is_inherited else "the consumer is closed")
-        self._put_down()
-        with self._lock:
-            for owned in (*self._told.values(), *self._assignment.owned.values()):
-                owned.approved = owned.finished
-        yield from self._commit_due(self._connection.timeout)
-
-    def _commit_due(self, timeout: float, skips_lost: bool = False) -> Steps[None]:
-        deadline = time.monotonic() + timeout
-        with self._lock:
-            # A callback does not fail for a lost partition, whose own on_revoke is yet to come.
-            told = () if self._is_attending or self._is_closing else self._told.values()
-            goals = {owned: self._assignment.goal_of(owned) for owned in (*told, *self._assignment.owned.values())}
-        while True:
-            changed = self._member.changed.listen()
-            yield from self._send_commit()
-            with self._lock:
-                due = [owned for owned, goal in goals.items() if owned.committed < min(goal, self._assignment.goal_of(owned))]
-            for owned in [owned for owned in due if skips_lost and owned.is_lost]:
-                LOG.warning("The consumer of group %r closes after it has lost %s, whose uncommitted records will be read again",
-                            self._group, owned.source)
-                del goals[owned]
-                due.remove(owned)
-            if not due:
-                return
-            for owned in due:
-                if owned.is_gone:
-                    raise errors.make(f"The member has lost a partition of {owned.source.topic!r} before its commit was confirmed",
-                                      "ABORTED", "COMMIT_STALE")
-                if owned.refusal:
-                    raise owned.refusal
-            if time.monotonic() >= deadline:
-                raise errors.make(f"A commit was not confirmed within {timeout:g} s", "DEADLINE_EXCEEDED")
-            self._member.start()
-            yield Wait(changed, min(1.0, deadline - time.monotonic()))
 
     def _close(self) -> Steps[None]:
         """Commits what is processed. Unless the member id is stable, it leaves the group, so that other members take over at once."""
-        if self not in self._connection.children:
+        if self._is_inherited or self._is_closed:
             return
-        self._connection.children.discard(self)
         self.stop()
+        start = time.monotonic()
+        yield from self._await_handlers(start + HANDLERS_SECONDS)
+        with self._lock:
+            if self._is_closed:  # Another thread or task was faster.
+                return
+            self._is_closed, self._member.is_serving, rewinds = True, False, self._member.rewinds
         try:
             # The program may have failed at the record in hand, so a commit in on_revoke must not count it.
             self._take_back()
             # After an error that the program has seen, or a transaction that is void, nothing can be committed.
             is_void = self._exactly_once and self._generation != self._member.generation
             if (self._member.is_running or self._member.failure) and not is_void:
+                timeout = min(self._connection.timeout, round(start + CLOSE_SECONDS - time.monotonic()))
                 # Exactly once, the results are lost with the partition, which the program must know.
-                yield from self._commit_due(min(self._connection.timeout, CLOSE_SECONDS), skips_lost=not self._exactly_once)
+                yield from self._commit_due(timeout, rewinds, skips_lost=not self._exactly_once)
             self._is_closing = True
             for owned in list(self._told.values()):
                 yield from self._release(owned)
         except Exception:
             yield from self._leave()
             raise
+        else:
+            yield from self._leave()
         finally:
             self._is_closing = False
             self._member.leave()
-        yield from self._leave()
+            self._handle.unregister()
+
+    def _await_handlers(self, deadline: float) -> Steps[None]:
+        """A handler that closes its consumer does not wait for itself."""
+        while (changed := self._member.changed.listen()) and self._handlers > (self._own_partition() is not None):
+            if time.monotonic() >= deadline:
+                LOG.warning("The consumer of group %r closes while handlers still run. Their records will be read again", self._group)
+                return
+            yield Wait(changed, deadline - time.monotonic())
 
     def _leave(self) -> Steps[None]:
         self._member.leave()
-        deadline = time.monotonic() + RESUME_SECONDS
-        while (changed := self._member.changed.listen()) and self._member.is_running and time.monotonic() < deadline:
-            yield Wait(changed, deadline - time.monotonic())
+        return self._member.ended(RESUME_SECONDS)
+
+
+def _must_await(result: object) -> TypeGuard[Awaitable[object]]:
+    """A callback may return what `send` gave it. The commit waits for that record."""
+    return inspect.isawaitable(result) and not isinstance(result, (Delivery, Stored))
 
 
 def _ms_of(name: str, seconds: float, least: float) -> int:

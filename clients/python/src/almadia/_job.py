@@ -3,7 +3,9 @@
 
 import inspect
 import math
+from typing import Callable
 
+from ._ledger import RUNNING_JOB, Sender
 from ._options import strict
 from ._queue import REASON_CHARACTERS_MAX, LeasedRecord, settlement
 from .v1 import queue_service_pb2 as pb
@@ -13,9 +15,9 @@ class Job(LeasedRecord):
     """A record in a handler. `postpone`, `release` and `reject` take effect when the handler ends."""
 
     _choice: pb.Settlement | None = None
-    _has_ended = False
-    _was_told = False
-    """Whether the handler knows of a cancellation. If it does not, its work is complete, and a late accept may still count."""
+    _has_ended = _has_timed_out = False
+    _is_abandoned = False
+    """Whether the worker no longer waits for its handler."""
     _start_time = _cancel_time = _give_up_time = math.inf
 
     @property
@@ -26,9 +28,11 @@ class Job(LeasedRecord):
     @property
     def cancelled(self) -> bool:
         """Whether the handler should end now: the lease is lost, or job_timeout or stop_timeout has passed. The job is not accepted."""
-        if is_cancelled := self._is_out_of_time or self.is_lost:
-            self._was_told = True
-        return is_cancelled
+        return self._is_cancelled
+
+    @property
+    def _is_cancelled(self) -> bool:
+        return self._is_out_of_time or self.is_lost
 
     @property
     def _is_out_of_time(self) -> bool:
@@ -52,8 +56,13 @@ class Job(LeasedRecord):
         """The record becomes a dead letter, or is discarded if the group has no topic for them."""
         self._choose(settlement(self, pb.SETTLE_ACTION_REJECT, reason))
 
+    def _run(self, handler: Callable[["Job"], object]) -> object:
+        self._sender = Sender()
+        RUNNING_JOB.set(self._sender)
+        return handler(self)
+
     def _choose(self, choice: pb.Settlement) -> None:
-        if self._is_abandoned:
+        if self._is_abandoned or self._has_timed_out:
             return
         if self._choice or self._has_ended or self._is_committed:
             raise ValueError("the job is settled already: postpone, release or reject it once, before its handler ends")

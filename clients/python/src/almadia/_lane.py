@@ -14,6 +14,7 @@ from . import errors
 from ._backlog import Backlog
 from ._batch import Batch, Delivery
 from ._connection import LOG, SLOW_SECONDS, Outage, Stream, pause_after
+from ._ledger import Sender
 from ._records import batch_of
 from ._steps import Steps, run
 from .errors import AlmadiaError
@@ -41,6 +42,7 @@ class Lane:
 
     def __init__(self, backlog: Backlog, topic: str, is_routed: bool, deadline: float, on_end: Callable[[], object]) -> None:
         self._backlog, self._connection, self._lock = backlog, backlog._connection, backlog._lock
+        self._ledger = backlog._ledger
         self._topic, self._is_routed, self._on_end = topic, is_routed, on_end
         self._skipped: list[int] = []
         """The partitions that had no leader when the name was opened."""
@@ -65,12 +67,16 @@ class Lane:
         self.partitions = self.max_batch_bytes = self._batch_bytes = 0
         threading.Thread(target=self._run, name="almadia-producer", daemon=True).start()
 
-    def add(self, record: bytes, partition: int | None) -> Delivery:
+    def add(self, record: bytes, partition: int | None, job: Sender | None) -> Delivery:
         batch = self._filling.get(partition)
         if batch is None or batch.bytes + len(record) > self._batch_bytes:
             batch = self._begin_batch(record, partition)
         batch.records.append(record)
         batch.bytes += len(record)
+        batch.numbers.append(number := self._ledger.mark)
+        self._ledger.mark = number + 1
+        if job is not None and job.is_running:
+            batch.jobs[number] = job
         return Delivery(batch, len(batch.records) - 1)
 
     def hurry(self, deadline: float) -> None:
@@ -97,7 +103,7 @@ class Lane:
             self._turn += 1
             batch.partition, batch.is_spread = self._turn % self.partitions, True
         self.batches.append(batch)
-        self._backlog._unacked[batch] = None
+        self._backlog._track(batch)
         self.wake()
         return batch
 
@@ -274,7 +280,8 @@ class Lane:
 
     def _split(self, batch: Batch, *groups: Sequence[int]) -> Sequence[Batch]:
         heirs = batch.split(*groups)
-        self._backlog._unacked.update(dict.fromkeys(heirs))
+        for heir in heirs:
+            self._backlog._track(heir)
         self._backlog._settle(batch)
         return heirs
 

@@ -15,9 +15,6 @@ from .errors import AlmadiaError
 class Link(abc.ABC):
     """One thread or task at a time."""
 
-    _outlasts_outages = False
-    """Whether it tries for ever once a broker has answered."""
-
     def __init__(self, connection: Connection, subject: str) -> None:
         self._connection = connection
         self._stream: Stream | None = None
@@ -30,6 +27,10 @@ class Link(abc.ABC):
 
     def _may_retry(self, error: AlmadiaError) -> bool:
         return error.is_temporary or (error.code == "UNAUTHENTICATED" and self._has_answered)
+
+    def _outlasts_outage(self) -> bool:
+        """Whether it goes on trying after the client's timeout."""
+        return False
 
     def _arrival(self, stream: Stream, deadline: float = math.inf) -> Wait:
         is_overdue = not self._has_reached and not stream.inbox and time.monotonic() >= self._open_time + self._connection.timeout
@@ -82,7 +83,7 @@ class Link(abc.ABC):
         self._resume_time = time.monotonic() + pause_after(self._failures, error)
         self._failures += 1
         self._has_reached |= bool(error.reason)
-        if not self._may_retry(error) or (self._resume_time >= self._deadline and not (self._outlasts_outages and self._has_reached)):
+        if not self._may_retry(error) or (self._resume_time >= self._deadline and not self._outlasts_outage()):
             self._failures = 0
             raise error
         self._outage.note(error)

@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """Keeps a consumer in its group, from a thread of its own. So a slow record costs it no partition."""
 
+import gc
 import math
 import threading
 import time
 import uuid
-from typing import Any
+from typing import Any, Callable
 
 from . import errors
 from ._assignment import CREDIT_BYTES, PARTITION_CREDIT_BYTES, Assignment
+from ._batch import Batch
 from ._connection import ATTEMPT_SECONDS, LOG, Connection, Stream
+from ._ledger import OutputFailure
 from ._link import Link
-from ._steps import Bell, Steps, run
+from ._steps import Bell, Steps, Wait, run
 from .errors import AlmadiaError
 from .v1 import consume_pb2 as pb
 
@@ -22,6 +25,11 @@ PROGRESS_MS = 1500
 SILENCE_SECONDS = 4.5
 # A partition that a new stream has not brought back after this time has gone to another member.
 RESUME_SECONDS = 5.0
+# A supervisor does not wait much longer for a stop.
+CLOSE_SECONDS = 30.0
+# A consumer that has gone unread may have been dropped in a reference cycle. The garbage collector is run after these times, doubling.
+COLLECT_SECONDS_MIN = 5.0
+COLLECT_SECONDS_MAX = 80.0
 # The transaction was refused, and a new stream starts at the committed offsets.
 REPEATABLE = ("COMMIT_STALE", "TRANSACTION_EXPIRED", "TRANSACTION_OVER")
 
@@ -29,14 +37,20 @@ REPEATABLE = ("COMMIT_STALE", "TRANSACTION_EXPIRED", "TRANSACTION_OVER")
 class Membership(Link):
     """Its thread reconnects, sends heartbeats and commits. It runs no code of the program but a token function."""
 
-    _outlasts_outages = True
-
-    def __init__(self, connection: Connection, opening: pb.ConsumeOpen, auto_commit: bool) -> None:
+    def __init__(self, connection: Connection, opening: pb.ConsumeOpen, auto_commit: bool, waits_for_brokers: bool) -> None:
         super().__init__(connection, f"The consumer of group {opening.group!r}")
         opening.progress_interval_ms, opening.partition_credit_bytes = PROGRESS_MS, PARTITION_CREDIT_BYTES
         self.opening, self.is_exactly_once = opening, opening.delivery == pb.DELIVERY_MODE_EXACTLY_ONCE
         self.lock, self.changed = threading.RLock(), Bell()
-        self.assignment = Assignment(opening.group, auto_commit, self._say)
+        self.assignment = Assignment(opening.group, auto_commit, connection.ledger, self._say)
+        self.is_serving = False
+        """Whether `run` calls handlers. A failure then leads to a back-off, and is not raised."""
+        self.rewinds = 0
+        """Counts the returns to the safe offsets."""
+        self.output_failure: OutputFailure | None = None
+        """The cause of the last one."""
+        self.must_raise = False
+        """Whether the program's next call must raise it."""
         self.wants_attention = False
         """Asks the program's loop to leave its fast path after the present record."""
         self.generation = 0
@@ -46,6 +60,11 @@ class Membership(Link):
         self.failure: Exception | None = None
         """Why its thread has ended."""
         self._has_stable_id = bool(opening.member_id)
+        self._waits_for_brokers = waits_for_brokers
+        self._awaited: Batch | None = None
+        self._on_end: Callable[[], object] | None = None
+        """It is set when the program has dropped the consumer."""
+        self._unread_seconds, self._collect_seconds, self._abandon_deadline = 0.0, COLLECT_SECONDS_MIN, math.inf
         self._must_reopen = self._is_leaving = False
         self._end_time = self._heartbeat_seconds = math.inf
         self._tick_time = self._commit_time = self._heartbeat_time = self.opened_time = self._silent_seconds = 0.0
@@ -60,6 +79,8 @@ class Membership(Link):
             failure, self.failure = self.failure, None
             if failure:
                 raise failure
+            if not self.has_begun:
+                self.assignment.checkpoints.reset()
             if not self.is_running:
                 # Forked children of a consumer that has not begun must not share an id.
                 self.opening.member_id = self.opening.member_id or uuid.uuid4().hex
@@ -77,6 +98,52 @@ class Membership(Link):
             self._must_reopen, self.generation = True, self.generation + 1
             self.assignment.lose(self.assignment.owned.values())
         self._wake()
+
+    def commit(self, mark: int = 0) -> None:
+        """Commits the finished work once its output, and all records before the mark, are stored. It does not wait."""
+        with self.lock:
+            self.assignment.checkpoint(mark)
+            self._commit_stored()
+
+    def _commit_stored(self) -> None:
+        checkpoints = self.assignment.checkpoints
+        if failure := checkpoints.advance():
+            self._rewind(failure)
+        elif checkpoints.awaited and checkpoints.awaited is not self._awaited:
+            checkpoints.awaited.done.add_done_callback(lambda _: self._wake())
+        self._awaited = checkpoints.awaited
+        self.assignment.commit()
+
+    def _rewind(self, failure: OutputFailure) -> None:
+        void = self.assignment.rewind()
+        self.output_failure, self.rewinds = failure, self.rewinds + 1
+        if self.is_serving:
+            self.assignment.stalls.note_failed_output(void, failure.error(), time.monotonic())
+            for owned in void:
+                owned.is_rewound = owned.is_in_hand
+        else:
+            self.must_raise = True
+        self.alert()
+
+    def abandon(self, on_end: Callable[[], object]) -> None:
+        """Commits what is finished, and leaves. The garbage collector may call it in any thread, so it takes no lock."""
+        self._on_end, self._abandon_deadline = on_end, time.monotonic() + min(self._connection.timeout, CLOSE_SECONDS)
+        if self.is_running:
+            self._wake()
+        else:
+            on_end()
+
+    def _wind_down(self) -> None:
+        # Exactly once, the results that were not committed are gone with the consumer.
+        if not self.is_exactly_once:
+            self.commit()
+        if self.is_exactly_once or not self.assignment.has_unconfirmed() or time.monotonic() >= self._abandon_deadline:
+            self.leave()
+
+    def ended(self, seconds: float) -> Steps[None]:
+        deadline = time.monotonic() + seconds
+        while (changed := self.changed.listen()) and self.is_running and time.monotonic() < deadline:
+            yield Wait(changed, deadline - time.monotonic())
 
     def leave(self) -> None:
         """Ends its thread soon. A member with a stable id is expected back, so it stays in the group for its resume window."""
@@ -107,6 +174,8 @@ class Membership(Link):
             self._drop()
             self.assignment.lose(self.assignment.detached())
             self.failure, self.is_running = failure, False
+        if self._on_end:
+            self._on_end()
         self.alert()
 
     def _keep(self) -> Steps[None]:
@@ -122,7 +191,14 @@ class Membership(Link):
                 self._handle_inbox()
                 if time.monotonic() >= self._tick_time + TICK_SECONDS:
                     self._tick(time.monotonic())
+                if self._on_end:
+                    self._wind_down()
+                elif self.assignment.checkpoints:
+                    self._commit_stored()
             self.changed.ring()
+            if self._unread_seconds >= self._collect_seconds and gc.isenabled():
+                self._unread_seconds, self._collect_seconds = 0.0, min(2 * self._collect_seconds, COLLECT_SECONDS_MAX)
+                gc.collect()
 
     def _open(self) -> Steps[Stream]:
         yield from ()
@@ -136,6 +212,9 @@ class Membership(Link):
         # Nobody else knows a random id, so a stream that this consumer gave up has opened late.
         may_rejoin = cause == "expired" or (cause == "replaced" and not self._has_stable_id)
         return may_rejoin or error.reason in REPEATABLE or super()._may_retry(error)
+
+    def _outlasts_outage(self) -> bool:
+        return self._waits_for_brokers or self._has_reached
 
     def _recover(self, error: AlmadiaError) -> None:
         if self._is_leaving:
@@ -172,6 +251,8 @@ class Membership(Link):
             LOG.warning("Group %r waits for topics that do not exist: %s", self.opening.group, list(opened.missing_topics))
 
     def _tick(self, now: float) -> None:
+        is_unread = self.wants_attention and not self.is_serving
+        self._unread_seconds = self._unread_seconds + TICK_SECONDS if is_unread else 0.0
         # Silence is counted in ticks, so a pause of this process is not taken for one of the broker.
         self._tick_time, self._silent_seconds, self.wants_attention = now, self._silent_seconds + TICK_SECONDS, True
         self.ticks += 1
@@ -183,10 +264,10 @@ class Membership(Link):
             return
         if now >= self._heartbeat_time + self._heartbeat_seconds:
             self._heartbeat_time = now
-            self._say(heartbeat=pb.ConsumeHeartbeat())
+            self._say(heartbeat=pb.ConsumeHeartbeat(stalled=bool(self.assignment.stalls.partitions())))
         if now >= self._commit_time + COMMIT_SECONDS:
             self._commit_time = now
             if not self.is_exactly_once:
-                self.assignment.commit()
+                self.commit()
             if now >= self.opened_time + RESUME_SECONDS:
                 self.assignment.lose(self.assignment.detached())

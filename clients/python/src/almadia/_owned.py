@@ -10,6 +10,11 @@ from typing import Iterator
 from ._records import Record, TopicPartition
 from .errors import AlmadiaError
 
+# Beyond so many seeks, the oldest ones are merged.
+SEEKS_MAX = 100
+
+_STAMPS = itertools.count(1)
+
 
 @dataclasses.dataclass(eq=False)
 class Chunk:
@@ -34,7 +39,7 @@ class Chunk:
 class Owned:
     """A partition from its assignment until the program has been told of its end. The membership's lock guards it.
 
-    Its offsets are ordered: committed <= sent <= approved <= processed <= received. Only a seek back breaks that order.
+    Its offsets are ordered: committed <= sent <= safe <= processed <= received. Only a seek breaks that order.
     """
 
     def __init__(self, source: TopicPartition, start: int) -> None:
@@ -44,17 +49,31 @@ class Owned:
         self.committed = self.sent = self.received = start
         self.approved = start
         """Without automatic commits: up to here the program has asked for a commit."""
+        self.safe = start
+        """Up to here the output of the work is stored."""
         self.processed = start
         """Whoever holds a chunk of the partition writes it without the lock."""
+        self.mark = 0
+        """The ledger's mark when the work up to `processed` finished. It is written before `processed`, and read after it."""
+        self.end = start
+        """The partition is known to reach this far."""
         self.seek_target: float = math.inf
         """Work from here on does not count, until the first chunk after the seek begins."""
         self.chunks: collections.deque[Chunk] = collections.deque()
         self.held: Chunk | None = None
         """The chunk that the program works on."""
+        self.handled: Record | None = None
+        """The record of the running handler."""
+        self.is_in_batch = False
+        """Whether the batch in hand has records of it."""
         self.seeks = 0
         """Those without an answer. Until it is 0, the broker's messages are of an earlier position."""
-        self.seek_count = 0
-        """All of the program's. A batch that was gathered before one is void."""
+        self.stamp = next(_STAMPS)
+        """Each seek of the program, and each return to `safe`, raises it. Records carry the stamp that they were read with."""
+        self._targets = [(self.stamp, start)]
+        """The stamps and targets of the seeks that no later one has undercut."""
+        self.is_rewound = False
+        """Whether it has returned to `safe` while the program may still act on later records."""
         self.owed_bytes = 0
         self.refusal: AlmadiaError | None = None
         """Why its last commit was refused for good."""
@@ -62,7 +81,31 @@ class Owned:
         """Whether on_assign and on_revoke have begun."""
         self.is_open = False
         """Whether on_assign has ended."""
-        self.is_revoking = self.is_gone = self.is_paused = self.is_caught_up = False
+        self.is_revoking = self.is_gone = self.is_paused = self.is_caught_up = self.is_backing_off = False
+
+    def finish(self, next_offset: int, mark: int) -> None:
+        self.mark = mark
+        self.processed = next_offset
+
+    def seek(self, offset: int) -> None:
+        self.seek_target, self.stamp = offset, next(_STAMPS)
+        self.approved, self.safe = min(self.approved, offset), min(self.safe, offset)
+        self._targets = [*(each for each in self._targets if each[1] < offset), (self.stamp, offset)]
+        if len(self._targets) > SEEKS_MAX:
+            self._targets[:2] = [(self._targets[1][0], self._targets[0][1])]
+
+    def finish_seek(self, mark: int) -> None:
+        """The work that was in hand at a seek is over, so the skipped records count. A target beyond the end never does."""
+        if self.seek_target <= self.end:
+            self.finish(int(self.seek_target), mark)
+
+    def offset_after(self, record: Record) -> int:
+        """What a commit of the record covers. It says nothing of records that a later seek has delivered again."""
+        return min(record.offset + 1, next((target for stamp, target in self._targets if stamp > record._stamp), record.offset + 1))
+
+    @property
+    def is_in_hand(self) -> bool:
+        return self.held is not None or self.is_in_batch
 
     @property
     def finished(self) -> int:
@@ -77,4 +120,4 @@ class Owned:
     @property
     def is_wanted(self) -> bool:
         """Whether the program may get its records now."""
-        return self.is_open and self.session_id != 0 and not (self.is_paused or self.is_revoking or self.is_released)
+        return self.is_open and self.session_id != 0 and not (self.is_paused or self.is_revoking or self.is_released or self.is_backing_off)

@@ -8,11 +8,13 @@ they are idle, and waits for that. Both processes then connect again at their ne
 
 import atexit
 import contextlib
+import logging
 import os
 import pathlib
 import sys
 import threading
 import time
+import weakref
 from typing import Any
 
 import grpc
@@ -38,6 +40,7 @@ connections: set[Any] = set()
 """Those that have had a channel, and are not closed."""
 producers: set[Any] = set()
 """Those that are not closed."""
+ledgers: weakref.WeakSet[Any] = weakref.WeakSet()
 
 _has_used_grpc = _has_gevent = _has_shared_poller = _has_fork_hook = False
 _is_held = _is_running_at_fork = _is_broken = _has_waited_in_vain = False
@@ -129,6 +132,8 @@ def _after_fork_in_child() -> None:
     lock, _is_held = threading.RLock(), False
     _is_broken |= _is_running_at_fork
     _has_used_grpc = False
+    for ledger in list(ledgers):
+        ledger.reset()
     inherited = [each._leave_parent() for each in (*connections, *producers)]
     if _is_running_at_fork and inherited:
         # Freeing the parent's calls, even at the exit, would cancel them on its sockets, or wait for its threads.
@@ -144,9 +149,30 @@ def _before_threads_end() -> None:
 
 def _at_exit() -> None:
     """It is registered at the import, so the program's own atexit functions can still send."""
-    with contextlib.ExitStack() as closings:
-        for producer in list(producers):
-            closings.callback(producer._close_at_exit)
+    has_failed = False
+    for producer in list(producers):
+        try:
+            producer._close_at_exit()
+        except BaseException as error:
+            has_failed = True
+            logging.getLogger("almadia").error("The program ends with records that may not be stored: %s", str(error) or repr(error))
+            if not isinstance(error, Exception):  # Ctrl-C has ended the wait.
+                break
+    # After an uncaught exception, the exit code shows a failure already.
+    if has_failed and not hasattr(sys, "last_value"):
+        _fail_exit()
+
+
+def _fail_exit() -> None:
+    """Python has fixed its exit code by now. The C library changes it last, so Python still closes the program's files."""
+    try:
+        import ctypes
+        library = ctypes.CDLL(None)
+        library["__cxa_atexit"](library["_exit"], ctypes.c_void_p(1), None)
+    except (AttributeError, ImportError, OSError, TypeError):  # Windows has no such library.
+        for stream in filter(None, (sys.stdout, sys.stderr)):
+            stream.flush()
+        os._exit(1)
 
 
 if hasattr(os, "register_at_fork"):

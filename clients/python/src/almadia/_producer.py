@@ -1,17 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """An idempotent producer, which has a lane or two for each topic."""
 
+import collections
 import concurrent.futures
+import dataclasses
 import time
 import weakref
+from concurrent.futures import Future
 
 from . import _process, errors
 from ._backlog import RECORD_OVERHEAD_BYTES, Backlog
 from ._batch import Delivery
 from ._connection import Connection
 from ._lane import Lane
+from ._ledger import RUNNING_JOB, Sender
 from ._records import Compression
-from ._steps import Steps, Wait, run
+from ._steps import Completion, Steps, Wait, run
 from .errors import AlmadiaError
 
 BUFFER_BYTES = 32 << 20
@@ -47,10 +51,23 @@ def _forget_dropped(connection: Connection) -> None:
             with child._lock:
                 if child._lanes:
                     continue
-                has_failed = any(not batch.is_reported for batch in child._failed)
+                has_failed = any(not batch.is_seen() for batch in child._failed)
             failed += has_failed
             if not has_failed or failed > FAILED_PRODUCERS_MAX:
                 child._unregister()
+
+
+@dataclasses.dataclass(eq=False)
+class Waiter:
+    """A record whose `send` waits for a stream, for room, for the topic's rules, or for an earlier waiter."""
+    record: bytes
+    partition: int | None
+    job: Sender | None
+    deadline: float
+    is_checked: bool
+    has_waited: bool = False
+    queued: Future[Delivery] = dataclasses.field(default_factory=Future)
+    """It is cancelled if the caller gives up."""
 
 
 class ProducerCore(Backlog):
@@ -59,6 +76,8 @@ class ProducerCore(Backlog):
     def __init__(self, connection: Connection, compression: Compression) -> None:
         super().__init__(connection, compression)
         self._lanes: dict[tuple[str, bool], Lane] = {}
+        self._waiters: dict[tuple[str, bool], collections.OrderedDict[Waiter, None]] = {}
+        """By lane, in the order of their calls."""
         self._is_dropped = False
         connection.children.add(self)
         _process.producers.add(self)
@@ -66,39 +85,77 @@ class ProducerCore(Backlog):
     def _offer(self, topic: str, record: bytes, partition: int | None, has_key: bool) -> Delivery | None:
         """Queues the record, unless it must wait. This runs for every record."""
         with self._lock:
-            lane = self._lanes.get((topic, has_key and partition is None))
-            if lane is None or self._is_halted or not lane.max_batch_bytes or self._buffered_bytes >= BUFFER_BYTES:
+            lane = self._lanes.get(route := (topic, has_key and partition is None))
+            if (lane is None or self._is_halted or not lane.max_batch_bytes or self._buffered_bytes >= BUFFER_BYTES
+                    or (self._waiters and route in self._waiters)):
                 return None
-            delivery = lane.add(record, partition)
+            delivery = lane.add(record, partition, RUNNING_JOB.get())
             self._buffered_bytes += len(record) + RECORD_OVERHEAD_BYTES
             return delivery
 
     def _send(self, topic: str, record: bytes, partition: int | None, has_key: bool, has_id: bool, due_ms: int | None) -> Steps[Delivery]:
         """Queues a record that must wait, or be checked. All waits and the record itself share one deadline."""
-        deadline = time.monotonic() + self._connection.timeout
-        is_checked, has_waited = not has_id and due_ms is None, False
-        while True:
-            with self._lock:
-                lane = self._lane_of(topic, has_key and partition is None, deadline)
-                is_full = self._buffered_bytes >= BUFFER_BYTES and len(lane.batches) >= OWN_BATCHES
-                awaited = lane.opened if not lane.max_batch_bytes else lane.batches[0].done if is_full else None
-                if awaited is None and is_checked:
-                    delivery = lane.add(record, partition)
-                    self._buffered_bytes += len(record) + RECORD_OVERHEAD_BYTES
-                    if has_waited:
-                        lane.hurry(deadline)
-                    return delivery
-            if awaited is None:
-                # It comes after the opening, which can create the topic.
-                yield from self._rules.check(topic, has_id, due_ms, deadline)
-                is_checked, has_waited = True, has_waited or time.monotonic() > deadline - self._connection.timeout + 0.1
+        deadline, route = time.monotonic() + self._connection.timeout, (topic, has_key and partition is None)
+        waiter = Waiter(record, partition, RUNNING_JOB.get(), deadline, is_checked=not has_id and due_ms is None)
+        with self._lock:
+            self._waiters.setdefault(route, collections.OrderedDict())[waiter] = None
+        try:
+            while not waiter.queued.done():
+                with self._lock:
+                    if waiter.queued.done():
+                        break
+                    obstacle = self._admit(route, lane := self._lane_of(*route, deadline))
+                if lane.max_batch_bytes and not waiter.is_checked:
+                    # It comes after the opening, which can create the topic.
+                    yield from self._rules.check(topic, has_id, due_ms, deadline)
+                    waiter.has_waited |= time.monotonic() > deadline - self._connection.timeout + 0.1
+                    waiter.is_checked = True
+                elif not waiter.queued.done():
+                    waiter.has_waited = True
+                    yield Wait(obstacle, deadline - time.monotonic())
+                    if lane.error and not lane.max_batch_bytes and not waiter.queued.done():
+                        raise lane.error.with_outcome(False)
+                    if time.monotonic() >= deadline and not waiter.queued.done():
+                        raise self._timed_out(topic, lane)
+        except BaseException as error:
+            # Another waiter may have queued the record in the meantime.
+            if self._withdraw(route, waiter) or not isinstance(error, Exception):
+                raise
+        return waiter.queued.result()
+
+    def _admit(self, route: tuple[str, bool], lane: Lane) -> Completion | None:
+        """Queues the waiting records in order, whoever wakes first. Returns what the remaining ones wait for."""
+        if not lane.max_batch_bytes:
+            return lane.opened
+        waiters = self._waiters[route]
+        while waiter := next(iter(waiters), None):
+            if self._buffered_bytes >= BUFFER_BYTES and len(lane.batches) >= OWN_BATCHES:
+                return lane.batches[0].done
+            if not waiter.is_checked:
+                return waiter.queued
+            del waiters[waiter]
+            try:
+                delivery = lane.add(waiter.record, waiter.partition, waiter.job)
+            except (AlmadiaError, TypeError) as error:
+                waiter.queued.set_exception(error)
                 continue
-            yield Wait(awaited, deadline - time.monotonic())
-            has_waited = True
-            if lane.error and not lane.max_batch_bytes:
-                raise lane.error.with_outcome(False)
-            if time.monotonic() >= deadline:
-                raise self._timed_out(topic, lane)
+            self._buffered_bytes += len(waiter.record) + RECORD_OVERHEAD_BYTES
+            if waiter.has_waited:
+                lane.hurry(waiter.deadline)
+            waiter.queued.set_result(delivery)
+        del self._waiters[route]
+        return None
+
+    def _withdraw(self, route: tuple[str, bool], waiter: Waiter) -> bool:
+        """Returns False if it is too late."""
+        with self._lock:
+            if not waiter.queued.cancel():
+                return False
+            waiters = self._waiters.get(route, collections.OrderedDict())
+            waiters.pop(waiter, None)
+            if not waiters:
+                self._waiters.pop(route, None)
+            return True
 
     def _lane_of(self, topic: str, is_routed: bool, deadline: float) -> Lane:
         if self._is_halted:
@@ -162,7 +219,7 @@ class ProducerCore(Backlog):
 
     def _leave_parent(self) -> object:
         """In a forked child: starts anew, because the lanes and their records are the parent's. Returns what must not be freed."""
-        lanes, self._lanes = self._lanes, {}
+        lanes, self._lanes, self._waiters = self._lanes, {}, {}
         for batch in self._unacked:
             batch.error = errors.make("The record was sent before a fork, so only the parent learns its result", "FAILED_PRECONDITION")
         self._reset()

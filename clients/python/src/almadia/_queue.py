@@ -4,10 +4,11 @@
 import itertools
 import math
 import time
-from typing import Callable, Sequence
+from typing import Callable, Collection, Sequence
 
 from . import errors
 from ._connection import LOG, SLOW_SECONDS, Connection, Outage, pause_after
+from ._ledger import Ledger, Sender
 from ._records import Record
 from ._rules import RETENTION_ADVICE
 from ._steps import Steps, Wait
@@ -21,10 +22,15 @@ DELAY_SECONDS_MAX = 7 * 86_400
 REASON_CHARACTERS_MAX = 1000
 
 ADVICE_SECONDS = 60
+# After these, the job never comes again. So they wait for its output.
+FINAL_ACTIONS = (pb.SETTLE_ACTION_ACCEPT, pb.SETTLE_ACTION_REJECT)
 
 
 class LeasedRecord(Record):
     """One delivery of a record."""
+
+    _sender: Sender | None = None
+    """Marks the output of its handler, if it has one."""
 
     def __init__(self, queue: "QueueCore", leased: pb.LeasedRecord, answer: pb.ReceiveResponse) -> None:
         super().__init__(queue.topic, leased.partition, leased.offset, leased.record, leased.append_time_ms)
@@ -34,11 +40,18 @@ class LeasedRecord(Record):
         self._retention_ms: int = answer.retention_time_ms
         self.delivery_count: int = leased.delivery_count
         """1 for the first delivery."""
+        self._is_isolated: bool = leased.isolated
         self.is_last_delivery: bool = leased.last_delivery
         """Whether it has failed before, and is dead if it fails again."""
         self.error: AlmadiaError | None = None
         """Why its last settlement or renewal failed."""
-        self._is_in_transaction = self._is_committed = self._is_abandoned = False
+        self._is_in_transaction = self._is_committed = False
+        self._first_mark = queue._connection.ledger.mark
+        """Its output is queued after this mark."""
+
+    @property
+    def _is_cancelled(self) -> bool:
+        return False
 
     def _name(self) -> str:
         return f"offset {self.offset} of {self.topic}/{self.partition} (queue group {self.group!r}, delivery {self.delivery_count})"
@@ -67,6 +80,15 @@ def settlement(record: LeasedRecord, action: pb.SettleAction, reason: str = "", 
                          reason=str(reason)[:REASON_CHARACTERS_MAX].encode(errors="replace").decode())
 
 
+def await_output(ledger: Ledger, records: Collection[LeasedRecord]) -> Steps[AlmadiaError | None]:
+    """Waits for what the client has queued since it got the records. Returns the error if they must not be accepted."""
+    end = ledger.mark
+    for start, sender in {(record._first_mark, record._sender) for record in records}:
+        if failure := (yield from ledger.settled(start, end, sender)):
+            return failure.report().with_outcome(False)
+    return None
+
+
 def _may_retry(error: AlmadiaError, failures: int) -> bool:
     # A broker that was cut off may not know a new group yet, so others are asked too.
     return error.is_temporary or (error.reason == "QUEUE_NOT_FOUND" and failures < 2)
@@ -92,7 +114,7 @@ class QueueCore:
         return [LeasedRecord(self, leased, answer) for leased in answer.records]
 
     def _accept(self, *records: LeasedRecord) -> Steps[None]:
-        """The work is done."""
+        """The work is done. It first waits for the records that the client has sent since the receive, and fails if they fail."""
         yield from self._apply(records, pb.SETTLE_ACTION_ACCEPT)
 
     def _release(self, *records: LeasedRecord, delay: float | None = None, reason: str = "") -> Steps[None]:
@@ -129,7 +151,8 @@ class QueueCore:
 
     def _apply(self, records: Sequence[LeasedRecord], action: pb.SettleAction, reason: str = "", delay: float | None = None) -> Steps[None]:
         settlements = [settlement(record, action, reason, delay) for record in records]
-        refusals = [record._check_delay(what) for record, what in zip(records, settlements)]
+        failure = (yield from await_output(self._connection.ledger, records)) if action in FINAL_ACTIONS else None
+        refusals = [failure or record._check_delay(what) for record, what in zip(records, settlements)]
         answers = iter((yield from self._settle([what for what, refusal in zip(settlements, refusals) if refusal is None])))
         results = [next(answers) if refusal is None else refusal for refusal in refusals]
         for record, result in zip(records, results):

@@ -26,14 +26,15 @@ class TopicPartition(NamedTuple):
 class Record:
     """A record that was read."""
 
-    __slots__ = ("topic", "partition", "offset", "_message", "_append_time_ms")
+    __slots__ = ("topic", "partition", "offset", "_message", "_append_time_ms", "_stamp")
 
-    def __init__(self, topic: str, partition: int, offset: int, message: pb.Record, append_time_ms: int) -> None:
+    def __init__(self, topic: str, partition: int, offset: int, message: pb.Record, append_time_ms: int, stamp: int = 0) -> None:
         self.topic = topic
         self.partition = partition
         self.offset = offset
         self._message = message
         self._append_time_ms = append_time_ms
+        self._stamp = stamp
 
     @property
     def key(self) -> bytes | None:
@@ -62,12 +63,13 @@ class Record:
         return f"Record({self.topic!r}, partition={self.partition}, offset={self.offset}, key={self.key!r}, value={self.value!r})"
 
 
-def records_of(topic: str, partition: int, batches: Iterable[pb.StoredBatch]) -> Iterator[Record]:
+def records_of(topic: str, partition: int, batches: Iterable[pb.StoredBatch], stamp: int = 0) -> Iterator[Record]:
+    """A consumer's `stamp` tells them from the same records before and after a seek."""
     for batch in batches:
         first, append_time_ms = batch.first_offset, batch.append_time_ms
         offsets = [first + delta for delta in batch.offset_deltas] or range(first, first + batch.record_count)
         for offset, message in zip(offsets, batch.records.records[:]):
-            yield Record(topic, partition, offset, message, append_time_ms)
+            yield Record(topic, partition, offset, message, append_time_ms, stamp)
 
 
 def encode(data: Data, argument: str) -> bytes | None:

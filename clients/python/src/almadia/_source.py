@@ -36,9 +36,6 @@ class Source(abc.ABC):
     def _close(self) -> Steps[None]: ...
 
     @abc.abstractmethod
-    def _is_listening(self) -> bool: ...
-
-    @abc.abstractmethod
     def _leave_parent(self) -> None: ...
 
     def _check_not_inherited(self) -> None:

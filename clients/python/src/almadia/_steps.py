@@ -46,9 +46,14 @@ def run(steps: Steps[T]) -> T:
 
 async def run_async(steps: Steps[T]) -> T:
     try:
+        wait = next(steps)
         while True:
-            wait = next(steps)
-            await (_suspend(wait) if isinstance(wait, Wait) else wait)
+            try:
+                await (_suspend(wait) if isinstance(wait, Wait) else wait)
+            except Exception as error:  # The operation may handle the failure of the program's callback.
+                wait = steps.throw(error)
+            else:
+                wait = next(steps)
     except StopIteration as end:
         result: T = end.value
         return result

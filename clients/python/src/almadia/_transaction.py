@@ -8,7 +8,7 @@ from typing import Callable
 from . import errors
 from ._connection import Connection
 from ._lane import BATCH_BYTES
-from ._queue import LeasedRecord, QueueCore, settlement
+from ._queue import LeasedRecord, QueueCore, await_output, settlement
 from ._records import Compression, Data, Headers, batch_of, check_compression, serialize
 from ._rules import Delay, due_ms_of
 from ._steps import Steps
@@ -129,10 +129,13 @@ class TransactionCore:
     def _hold(self, handle: bytes) -> Steps[list[bytes]]:
         """Returns the receipts of the accepts. It comes last, so that an earlier abort leaves the leases as they are."""
         receipts = []
-        if any(record._is_abandoned for record in self._accepted.values()):
+        error = yield from await_output(self._connection.ledger, self._accepted.values())
+        if any(record._is_cancelled for record in self._accepted.values()):
+            error = errors.make("The job's handler was cancelled, because it ran too long or lost its lease", "ABORTED", "LEASE_LOST",
+                                outcome="NOT_APPLIED")
+        if error:
             yield from self._drop()
-            raise errors.make("The worker has given the job up, because its handler ran too long", "ABORTED", "LEASE_LOST",
-                              outcome="NOT_APPLIED")
+            raise error
         for queue in {(record.group, record.topic) for record in self._accepted.values()}:
             accepts = [settlement(each, SETTLE_ACTION_ACCEPT) for each in self._accepted.values() if (each.group, each.topic) == queue]
             for result in (yield from QueueCore(self._connection, *queue)._settle(accepts, handle)):

@@ -4,7 +4,7 @@
 The caller of `run` makes all calls, and only handlers run elsewhere. One Receive is in flight, and one Settle for each partition. So
 settlements gather into batches, none overtakes a renewal, and a partition without a leader delays no other.
 
-The broker gives a job's last delivery only to a worker that is not busy, and the worker then receives nothing until it is idle again.
+The broker gives an isolated job only to a worker that is not busy, and the worker then receives nothing until it is idle again.
 """
 
 import abc
@@ -20,7 +20,7 @@ from . import _process, errors
 from ._connection import LOG, Connection, Outage, pause_after
 from ._job import Job, check_handler, reason_of
 from ._options import seconds_of
-from ._queue import CALL_RECORDS_MAX, QueueCore, settlement
+from ._queue import CALL_RECORDS_MAX, FINAL_ACTIONS, QueueCore, settlement
 from ._records import DELIVER_AT
 from ._steps import Operations, Steps, Wait
 from .errors import AlmadiaError
@@ -30,7 +30,7 @@ from .v1 import queue_service_pb2 as pb
 POLL_SECONDS = 1.0
 POLL_UNTIL_EMPTY_SECONDS = 0.2
 RENEWALS_PER_LEASE = 3
-# A handler that still runs so long after its time limit has lost its slot.
+# A handler that still runs so long after its time limit has lost its slot, and its job is released.
 LOST_SECONDS = 3.0
 # After its stop_timeout, a worker waits so long for the cancelled handlers, and then for the last answers.
 CANCEL_SECONDS = 2.0
@@ -46,7 +46,7 @@ class WorkerCore(abc.ABC):
 
     def __init__(self, connection: Connection, group: str, topic: str, handler: Callable[[Job], object], *, concurrency: int = 1,
                  idle_timeout: float | None = None, until_empty: bool = False, job_timeout: float | None = None,
-                 stop_timeout: float = 30, name: str = "") -> None:
+                 stop_timeout: float = 20, name: str = "") -> None:
         """`run` calls the handler for up to `concurrency` records at a time. Returning accepts a record, and raising releases it.
 
         The worker stops after `idle_timeout` seconds without a job, or with `until_empty` when all jobs are finished. It cancels a handler
@@ -66,8 +66,10 @@ class WorkerCore(abc.ABC):
         self._operations = Operations()
         self._running: dict[Job, float] = {}
         """The jobs in handlers, oldest first, with the time of their next renewal."""
+        self._storing: dict[Job, float] = {}
+        """The jobs whose handlers have ended and whose output is on its way, with the time of their next renewal."""
         self._overdue: set[Job] = set()
-        """The handlers that still run after their time limit."""
+        """The handlers that still run although their jobs were released."""
         self._unsent: dict[int, dict[Job, pb.Settlement]] = {}
         """By partition. A partition is here while its operation `_send` runs."""
         self._stalled: set[int] = set()
@@ -117,7 +119,8 @@ class WorkerCore(abc.ABC):
         if self._ended:
             raise self._ended.done() and self._ended.exception() or ValueError("a worker runs only once: create another")
         self._ended, self._busy_time = Future(), time.monotonic()
-        self._first_deadline = self._busy_time + self._connection.timeout
+        if self._until_empty or self._idle_timeout < math.inf:  # It is meant to end, so it does not wait for its first broker for ever.
+            self._first_deadline = self._busy_time + self._connection.timeout
         self._name = self._name or f"{socket.gethostname()[:80]}-{os.getpid()}-{os.urandom(2).hex()}"
 
     def _work(self) -> Steps[None]:
@@ -133,46 +136,58 @@ class WorkerCore(abc.ABC):
         """Starts a Receive if it is time. Like the next three, it returns when to look again."""
         if self._is_receiving:
             return math.inf
-        # A lost handler does not count, or the last delivery of its job would never come.
-        is_busy = self._unsettled > 0 or any(now < job._cancel_time + LOST_SECONDS for job in self._overdue)
+        # An overdue handler does not count, or an isolated job would never come.
+        is_busy = self._unsettled > 0
         if now < (start := max(self._retry_time, self._drain_time if is_busy else 0)):
             return start
         # A slot is idle when its handler has ended, but no more jobs are taken while settlements pile up.
-        idle = min(self._concurrency - len(self._running) - len(self._overdue), 2 * self._concurrency - self._unsettled, CALL_RECORDS_MAX)
+        room = 2 * self._concurrency + min(len(self._storing), self._concurrency) - self._unsettled
+        idle = min(self._concurrency - len(self._running) - len(self._overdue), room, CALL_RECORDS_MAX)
         if idle > 0:
             self._is_receiving, self._drain_time = True, 0
             self._operations.start(self._receive(idle, is_busy))
         return math.inf
 
     def _renew(self, now: float) -> float:
-        for job in [job for job, due in self._running.items() if due <= now]:
-            self._running[job] = now + job.lease_seconds / RENEWALS_PER_LEASE
-            if not job.is_lost and not job._is_committed:
-                self._submit(job, settlement(job, pb.SETTLE_ACTION_RENEW))
-        return min(self._running.values(), default=math.inf)
+        for jobs in self._running, self._storing:
+            for job in [job for job, due in jobs.items() if due <= now]:
+                jobs[job] = now + job.lease_seconds / RENEWALS_PER_LEASE
+                if not job.is_lost and not job._is_committed:
+                    self._submit(job, settlement(job, pb.SETTLE_ACTION_RENEW))
+        return min([math.inf, *self._running.values(), *self._storing.values()])
 
     def _limit_handlers(self, now: float) -> float:
         if self._job_timeout == math.inf:
             return math.inf
-        for job in [job for job in self._running if now >= job._start_time + self._job_timeout and not job._is_out_of_time]:
-            if self._maybe_interrupt(job):
-                job._is_abandoned, job._cancel_time, reason = True, now, f"The job exceeded its time limit of {self._job_timeout:g} s"
-                LOG.warning("%s at %s", reason, job._name())
+        for job in [job for job in self._running if now >= self._limit_of(job)]:
+            if job._has_timed_out:
+                job._is_abandoned = True
                 del self._running[job]
                 self._overdue.add(job)
-                self._finish(job, settlement(job, pb.SETTLE_ACTION_RELEASE, reason))
-        losses = [job._cancel_time + LOST_SECONDS for job in self._overdue if now < job._cancel_time + LOST_SECONDS]
-        if len(self._overdue) == self._concurrency and not losses and not self._is_stopped:
+                self._finish(job, settlement(job, pb.SETTLE_ACTION_RELEASE, self._time_limit_reason()))
+            elif self._maybe_interrupt(job):
+                # If the job were released now, its next attempt could run beside this handler.
+                job._has_timed_out, job._cancel_time = True, now
+                LOG.warning("%s at %s", self._time_limit_reason(), job._name())
+        if len(self._overdue) == self._concurrency and not self._is_stopped:
             self._fail(errors.make(
                 f"All handlers of the worker still run {LOST_SECONDS:g} s after their time limit of {self._job_timeout:g} s", "ABORTED",
                 outcome="NOT_APPLIED", advice="restart the process; give the handler's calls timeouts, and let it end when job.cancelled"))
-        limits = [job._start_time + self._job_timeout for job in self._running if not job._is_out_of_time]
-        return min(losses + limits, default=math.inf)
+        return min(map(self._limit_of, self._running), default=math.inf)
+
+    def _limit_of(self, job: Job) -> float:
+        """When its handler is cancelled, or else when its grace ends."""
+        if job._has_timed_out:
+            return job._cancel_time + LOST_SECONDS
+        return math.inf if job._is_out_of_time else job._start_time + self._job_timeout
+
+    def _time_limit_reason(self) -> str:
+        return f"The job exceeded its time limit of {self._job_timeout:g} s"
 
     def _wind_down(self, now: float) -> float:
         if now < self._cancel_time:
             return min(self._cancel_time, self._end_time())
-        for job in list(self._running):
+        for job in [job for job in self._running if not job._has_timed_out]:
             if not job._is_out_of_time and self._maybe_interrupt(job):
                 job._cancel_time = now
             elif now >= job._cancel_time + CANCEL_SECONDS:
@@ -181,7 +196,7 @@ class WorkerCore(abc.ABC):
                 job._is_abandoned = True
                 del self._running[job]
                 self._unsettled -= 1
-        return min([self._end_time(), *(job._cancel_time + CANCEL_SECONDS for job in self._running)])
+        return min([self._end_time(), *(job._cancel_time + CANCEL_SECONDS for job in self._running if not job._has_timed_out)])
 
     def _end_time(self) -> float:
         if self._unsettled:
@@ -243,7 +258,7 @@ class WorkerCore(abc.ABC):
         self._take(answer)
 
     def _may_retry(self, error: AlmadiaError) -> bool:
-        """Once a broker has answered, the address is right, and the worker outlasts any outage."""
+        """Once a broker has answered, the address is right, and every worker outlasts any outage."""
         now = time.monotonic()
         if error.reason == "QUEUE_NOT_FOUND":
             self._missing_time = min(self._missing_time, now)
@@ -259,7 +274,7 @@ class WorkerCore(abc.ABC):
             if leased.record.headers and job.delivery_count == 1 and not self._has_warned_of_time:
                 self._check_time(job)
             self._unsettled += 1
-            if job.is_last_delivery:
+            if job._is_isolated:
                 self._drain_time = math.inf
             if self._is_stopped:
                 self._finish(job, settlement(job, pb.SETTLE_ACTION_RETURN))
@@ -286,24 +301,35 @@ class WorkerCore(abc.ABC):
         self._launch(job, raised.set_result)
         yield Wait(raised)
         job._has_ended, self._busy_time, error = True, time.monotonic(), raised.result()
+        if job._sender:
+            job._sender.is_running = False
         # The end of an event loop cancels all tasks. Without a stop, the handler has only awaited something that was cancelled.
-        is_cancelled = job._is_out_of_time or job._was_told or (self._is_stopped and isinstance(error, asyncio.CancelledError))
-        if error is not None and not (is_cancelled and isinstance(error, asyncio.CancelledError) and not job._is_abandoned):
+        is_cancelled = job._is_cancelled or (self._is_stopped and isinstance(error, asyncio.CancelledError))
+        if error is not None and not (is_cancelled and isinstance(error, asyncio.CancelledError) and not job._has_timed_out):
             # After a time limit, the stack shows where the handler was stuck.
             LOG.warning("The %shandler failed at %s", "cancelled " * is_cancelled, job._name(), exc_info=error)
         if job._is_abandoned:
             self._overdue.discard(job)
             return
-        del self._running[job]
+        renewal_time, what = self._running.pop(job), self._settlement_of(job, error, is_cancelled)
+        if what.action in FINAL_ACTIONS:
+            self._storing[job], ledger = renewal_time, self._connection.ledger
+            if failure := (yield from ledger.settled(job._first_mark, ledger.mark, job._sender)):
+                LOG.warning("The job at %s is released: %s", job._name(), failure.error())
+                what = settlement(job, pb.SETTLE_ACTION_RELEASE, reason_of(failure.error()))
+            del self._storing[job]
+        self._finish(job, what)
+
+    def _settlement_of(self, job: Job, error: BaseException | None, is_cancelled: bool) -> pb.Settlement:
+        if job._has_timed_out:
+            return settlement(job, pb.SETTLE_ACTION_RELEASE, self._time_limit_reason())
         if job._choice:
-            self._finish(job, job._choice)
-        elif is_cancelled:
-            self._finish(job, settlement(job, pb.SETTLE_ACTION_RETURN))
-        elif error is not None or job._is_in_transaction:
-            reason = "its transaction was not committed" if error is None else reason_of(error)
-            self._finish(job, settlement(job, pb.SETTLE_ACTION_RELEASE, reason))
-        else:
-            self._finish(job, settlement(job, pb.SETTLE_ACTION_ACCEPT))
+            return job._choice
+        if is_cancelled:
+            return settlement(job, pb.SETTLE_ACTION_RETURN)
+        if error is not None or job._is_in_transaction:
+            return settlement(job, pb.SETTLE_ACTION_RELEASE, "its transaction was not committed" if error is None else reason_of(error))
+        return settlement(job, pb.SETTLE_ACTION_ACCEPT)
 
     def _finish(self, job: Job, what: pb.Settlement) -> None:
         if job._is_committed:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The client for asyncio. Its methods are those of `almadia.Client`, and those that wait are coroutines."""
 
+import abc
 import asyncio
 import datetime
 import inspect
@@ -8,7 +9,7 @@ from typing import AsyncIterator, Callable, NoReturn, TypeVar
 
 from google.protobuf.message import Message
 
-from ._batch import Delivery
+from ._batch import Delivery, Stored
 from ._client import ClientCore, factory
 from ._connection import M
 from ._consumer import ConsumerCore
@@ -29,20 +30,37 @@ __all__ = ["Client", "Consumer", "Producer", "Queue", "Reader", "Transaction", "
 S = TypeVar("S", bound="_Records")
 
 
-class Producer(ProducerHandle):
+class _Sending(abc.ABC):
+    async def send(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
+                   timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None,
+                   deliver_at: datetime.datetime | None = None, **unknown: NoReturn) -> Stored:
+        """Returns when the record is stored, or raises why it is not. Concurrent calls share batches, and keep their order."""
+        if unknown:
+            check_keywords(self.send, unknown)
+        return await (await self.send_buffered(topic, value, key=key, headers=headers, partition=partition, timestamp_ms=timestamp_ms,
+                                               record_id=record_id, delay=delay, deliver_at=deliver_at))
+
+    @abc.abstractmethod
+    async def send_buffered(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
+                            timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None,
+                            deliver_at: datetime.datetime | None = None, **unknown: NoReturn) -> Delivery:
+        """Only queues a record. Await the result to learn that it is stored."""
+
+
+class Producer(ProducerHandle, _Sending):
     flush = awaitable(ProducerHandle._flush)
     close = awaitable(ProducerHandle._close)
 
-    async def send(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
-                   timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None, deliver_at: datetime.datetime | None = None,
-                   **unknown: NoReturn) -> Delivery:
+    async def send_buffered(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
+                            timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None,
+                            deliver_at: datetime.datetime | None = None, **unknown: NoReturn) -> Delivery:
         """Queues a record. It waits only for a topic's first stream and its rules, or while 32 MiB are unacknowledged.
 
         A scheduled queue group delivers it after `delay` seconds, or at `deliver_at`. Raises the error of an earlier batch that nobody
         has seen yet; this record is then not queued.
         """
         if unknown:
-            check_keywords(self.send, unknown)
+            check_keywords(self.send_buffered, unknown)
         due_ms = None if delay is None and deliver_at is None else due_ms_of(delay, deliver_at)
         record = serialize(value, key, headers, timestamp_ms, record_id, topic, due_ms)
         has_key = key is not None or bool(record_id)
@@ -102,13 +120,22 @@ class Consumer(ConsumerCore, _Records):
     async def run(self, handler: Callable[[Record], object], concurrency: int = 1) -> None:
         """Calls the handler for each record until `stop` or the idle timeout: in order within a partition, and for so many at a time.
 
-        A record counts as processed when its handler returns. If one raises, the other calls end and `run` raises that error. Its record
-        comes again, as do those of a cancelled `run`.
+        A record counts as processed when its handler returns. If it raises, the record comes again after a back-off, and the other
+        partitions go on. The records of a cancelled `run` do not count.
         """
         self._begin_run(handler, concurrency)
-        for result in await asyncio.gather(*(run_async(self._serve(handler)) for _ in range(concurrency)), return_exceptions=True):
-            if isinstance(result, BaseException):
-                raise result
+        tasks = [asyncio.create_task(run_async(self._serve(handler))) for _ in range(concurrency)]
+        try:
+            await asyncio.wait(tasks)
+        except asyncio.CancelledError:
+            self._cancel_run()
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+            raise
+        finally:
+            self._end_run()
+        await asyncio.gather(*tasks)
 
 
 class _Batches:
@@ -164,13 +191,11 @@ class Worker(WorkerCore):
         return asyncio.current_task() in self._tasks.values()
 
     def _maybe_interrupt(self, job: Job) -> bool:
-        if is_running := job in self._tasks and self._tasks[job].cancel():
-            job._was_told = True
-        return is_running
+        return job in self._tasks and self._tasks[job].cancel()
 
     def _launch(self, job: Job, done: Callable[[BaseException | None], None]) -> None:
         async def serve() -> None:
-            if inspect.isawaitable(result := self._handler(job)):
+            if inspect.isawaitable(result := job._run(self._handler)):
                 result = await result
             check_result(result)
 
@@ -199,7 +224,7 @@ class Transaction(TransactionCore):
         await run_async(self._end(has_failed=kind is not None))
 
 
-class Client(ClientCore):
+class Client(ClientCore, _Sending):
     producer = factory(Producer)
     reader = factory(Reader)
     consumer = factory(Consumer)
@@ -219,20 +244,21 @@ class Client(ClientCore):
     list_queue_groups = awaitable(ClientCore._list_queue_groups)
     update_queue_group = awaitable(ClientCore._update_queue_group)
     delete_queue_group = awaitable(ClientCore._delete_queue_group)
+    flush = awaitable(ClientCore._flush)
     close = awaitable(ClientCore._close)
 
-    async def send(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
-                   timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None, deliver_at: datetime.datetime | None = None,
-                   **unknown: NoReturn) -> Delivery:
-        """Queues a record in a producer that all threads and tasks share, and that `close` flushes.
+    async def send_buffered(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
+                            timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None,
+                            deliver_at: datetime.datetime | None = None, **unknown: NoReturn) -> Delivery:
+        """Queues a record in a producer that all threads and tasks share, and that `flush` and `close` wait for.
 
-        The errors of other records are logged and raised by `close`, never by this call.
+        The errors of other records are logged and raised by `flush` or `close`, never by this call.
         """
         if unknown:
-            check_keywords(self.send, unknown)
+            check_keywords(self.send_buffered, unknown)
         producer: Producer = self._shared or self._shared_producer(Producer)
-        return await producer.send(topic, value, key=key, headers=headers, partition=partition, timestamp_ms=timestamp_ms,
-                                   record_id=record_id, delay=delay, deliver_at=deliver_at)
+        return await producer.send_buffered(topic, value, key=key, headers=headers, partition=partition, timestamp_ms=timestamp_ms,
+                                            record_id=record_id, delay=delay, deliver_at=deliver_at)
 
     async def call(self, method: str, request: Message, answer: type[M]) -> M:
         """Makes any unary call, such as "GroupService/GetGroup". It is repeated after a lost answer."""

@@ -48,11 +48,7 @@ class AlmadiaError(Exception):
 
     def with_outcome(self, is_in_doubt: bool) -> "AlmadiaError":
         """The same error about a write whose outcome the caller knows better."""
-        error = type(self)(self.message, self.code, self.reason, {**self.metadata, "outcome": "UNKNOWN" if is_in_doubt else "NOT_APPLIED"})
-        error.retry_after = self.retry_after
-        if self.__cause__:
-            error.__cause__ = self.__cause__
-        return error
+        return copy_of(self, outcome="UNKNOWN" if is_in_doubt else "NOT_APPLIED")
 
 
 class InvalidRequestError(AlmadiaError):
@@ -93,6 +89,15 @@ _CLASSES: dict[str, type[AlmadiaError]] = {
 
 def make(message: str, code: str, reason: str = "", /, **metadata: str) -> AlmadiaError:
     return _CLASSES.get(code, AlmadiaError)(message, code, reason, metadata)
+
+
+def copy_of(error: AlmadiaError, message: str = "", /, **metadata: str) -> AlmadiaError:
+    """An error that the client keeps is raised as a copy, because its traceback would keep the program's objects alive."""
+    copy = type(error)(message or error.message, error.code, error.reason, {**error.metadata, **metadata})
+    copy.retry_after = error.retry_after
+    if error.__cause__:
+        copy.__cause__ = error.__cause__
+    return copy
 
 
 def of_failure(failure: Failure) -> AlmadiaError:
