@@ -42,8 +42,8 @@ final class GroupReader {
   private static final long LEAVE_SECONDS_MAX = 10;
   private static final int NAMES_MAX = 8;
 
-  /** With --until-end each poll waits for its commit, so polls are large. */
-  private static final int UNTIL_END_POLL_RECORDS = 10_000;
+  /** With manual commits each poll waits for its commit, so polls are large. */
+  private static final int MANUAL_POLL_RECORDS = 10_000;
 
   @Option(
       names = {"-g", "--group"},
@@ -72,6 +72,9 @@ final class GroupReader {
   @Nullable String memberId;
 
   private volatile boolean isEnding;
+
+  /** Whether the command itself commits records before it prints them. */
+  private boolean commitsFirst;
 
   /** Refuses options that mean nothing without a group. */
   void checkUnused() {
@@ -146,18 +149,17 @@ final class GroupReader {
         offsets.startAtTail(topic, new OffsetRange.Point(initial, 0), scan);
       }
     }
-    if (untilEnd) {
-      GroupEnd end = new GroupEnd(offsets, scan, topics, choices, notices);
-      // Also for at most once: a broker would commit what it sends beyond the end.
-      join(
-          client,
-          options.withManualCommits().withPollRecords(UNTIL_END_POLL_RECORDS),
-          notices,
-          end,
-          sink);
+    GroupEnd end = untilEnd ? new GroupEnd(offsets, scan, topics, choices, notices) : null;
+    // At most once, a broker would also commit what it sends beyond the end or the count.
+    if (untilEnd || (atMostOnce && sink.wanted() < Long.MAX_VALUE)) {
+      options = options.withManualCommits().withPollRecords(MANUAL_POLL_RECORDS);
+      commitsFirst = atMostOnce;
+    } else if (atMostOnce) {
+      options = options.withAtMostOnce();
+    }
+    join(client, options, notices, end, sink);
+    if (end != null) {
       end.commitGaps();
-    } else {
-      join(client, atMostOnce ? options.withAtMostOnce() : options, notices, null, sink);
     }
   }
 
@@ -207,9 +209,7 @@ final class GroupReader {
       List<ConsumedRecord> polled = consumer.poll(POLL);
       notices.checkJoin();
       List<ConsumedRecord> records = end == null ? polled : end.cut(polled, consumer);
-      if (end != null
-          && atMostOnce
-          && !maybeCommit(consumer, records.stream().limit(sink.wanted()).toList())) {
+      if (commitsFirst && !maybeCommit(consumer, records.stream().limit(sink.wanted()).toList())) {
         continue;
       }
       List<ConsumedRecord> written = new ArrayList<>();

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -338,7 +339,7 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
       calls.assignFailed(partition, owns(partition));
       if (!isPolled) {
         partition.handlerFailures.failedAt(partition.workedOffset);
-        backOff(partition, partition.handlerFailures, partition.workedOffset, failure);
+        backOff(partition, partition.handlerFailures.pauseNanos(), partition.workedOffset, failure);
       }
     }
     OwnedPartition present = owned.get(partition.source);
@@ -366,7 +367,7 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
   /** The handler has thrown. {@link #finish} follows. */
   void handlerFailed(OwnedPartition partition, ConsumedRecord record, Throwable failure) {
     partition.handlerFailures.failedAt(record.offset());
-    backOff(partition, partition.handlerFailures, record.offset(), failure);
+    backOff(partition, partition.handlerFailures.pauseNanos(), record.offset(), failure);
     if (options.retry()) {
       int tries = partition.handlerFailures.tries();
       callbacks.add(() -> log.retried(record, failure));
@@ -375,13 +376,13 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
   }
 
   /** Suspends a partition for the pause of its back-off. Without retries, it stops instead. */
-  private void backOff(OwnedPartition partition, Backoff backoff, long offset, Throwable failure) {
+  private void backOff(OwnedPartition partition, long pauseNanos, long offset, Throwable failure) {
     if (!options.retry()) {
       stop(partition, offset, failure);
     } else if (owns(partition)) {
       hold(partition, partition.stop(stream));
       partition.hasFailed = true;
-      retryNanos.merge(partition, System.nanoTime() + backoff.pauseNanos(), Math::max);
+      retryNanos.merge(partition, System.nanoTime() + pauseNanos, Math::max);
     }
   }
 
@@ -576,7 +577,10 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     } else {
       move(partition, safe);
       partition.outputFailures.failedAt(safe.getOffset());
-      backOff(partition, partition.outputFailures, safe.getOffset(), failure);
+      // Partitions that retry at different times do not all fail with the output of one.
+      long pauseNanos = partition.outputFailures.pauseNanos();
+      pauseNanos -= ThreadLocalRandom.current().nextLong(pauseNanos / 2);
+      backOff(partition, pauseNanos, safe.getOffset(), failure);
     }
   }
 

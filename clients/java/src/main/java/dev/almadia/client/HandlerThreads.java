@@ -16,7 +16,7 @@ final class HandlerThreads {
   private static final Duration TAKE = Duration.ofSeconds(1);
 
   /** A turn begins no further record after this time. */
-  private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** Each mark costs the ledger an object, so quick records share one. */
   private static final long MARK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

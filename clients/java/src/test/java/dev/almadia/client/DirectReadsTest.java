@@ -172,6 +172,27 @@ class DirectReadsTest {
   }
 
   @Test
+  void offsetsWithRemovedTombstonesAreReadOnTheStream() {
+    takeOver(1);
+    OpaqueFetchedPartition.Builder result = records(0, 10, 1);
+    result.getResponseBuilder().setDeletesRemovedBefore(30);
+    answer(result);
+    assertThat(received).isEmpty();
+    assertThat(reread).containsExactly(0L);
+
+    OpaqueConsumeResponse.Builder message = OpaqueConsumeResponse.newBuilder();
+    message
+        .getRecordsBuilder()
+        .setPartitionSessionId(1)
+        .setNextOffset(20)
+        .setDeletesRemovedBefore(30)
+        .setLeaderBrokerId(LEADER);
+    assertThat(reads.admits(message.build())).isTrue();
+    lease(LEASE);
+    assertThat(calls).isEmpty();
+  }
+
+  @Test
   void aPartitionStaysOnTheStreamWhileItsLeadersCallIsOpen() {
     takeOver(1);
     assertThat(streamBrings(1, 10, LEADER)).isTrue();

@@ -7,6 +7,7 @@ import dev.almadia.v1.ConsumeAssigned;
 import dev.almadia.v1.ConsumeCommit;
 import dev.almadia.v1.ConsumeCommitted;
 import dev.almadia.v1.ConsumeCredit;
+import dev.almadia.v1.ConsumeDataLoss;
 import dev.almadia.v1.ConsumeOpened;
 import dev.almadia.v1.ConsumePartitionError;
 import dev.almadia.v1.ConsumeRecords;
@@ -55,6 +56,8 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
   private long lastSessionId;
   private int streams;
   private int leaves;
+  private int seeks;
+  private int credits;
   private @Nullable Throwable refusal;
 
   /** Offsets behind the last record of each partition of which a filter lets nothing pass. */
@@ -99,6 +102,37 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
 
   synchronized int leaves() {
     return leaves;
+  }
+
+  synchronized int seeks() {
+    return seeks;
+  }
+
+  synchronized int credits() {
+    return credits;
+  }
+
+  /** Refuses new streams with this error; null accepts them. */
+  synchronized void refuse(@Nullable Throwable error) {
+    refusal = error;
+  }
+
+  /** Creates a partition with records, and gives it to the member. */
+  synchronized void add(int partition, long records) {
+    ends.put(partition, records);
+    committed.put(partition, 0L);
+    give(partition);
+  }
+
+  /** Tells a member that skips losses of one: of so many records, or with 0 of tombstones. */
+  synchronized void tellLoss(int partition, long records) {
+    session.say(
+        ConsumeResponse.newBuilder()
+            .setDataLoss(
+                ConsumeDataLoss.newBuilder()
+                    .setPartitionSessionId(session.find(partition).sessionId)
+                    .setToOffset(records)
+                    .setDeletesMissed(records == 0)));
   }
 
   synchronized boolean isOpen() {
@@ -317,6 +351,7 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
     }
 
     private void grant(ConsumeCredit credit) {
+      credits++;
       if (credit.getPartitionSessionId() == 0) {
         creditBytes += credit.getBytes();
       } else {
@@ -334,6 +369,7 @@ final class FakeGroup extends ConsumerServiceGrpc.ConsumerServiceImplBase {
     }
 
     private void seek(ConsumeSeek seek) {
+      seeks++;
       Owned one = known(seek.getPartitionSessionId());
       if (one.partition < 0 || one.revoking) {
         return;

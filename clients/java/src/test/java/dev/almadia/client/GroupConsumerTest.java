@@ -70,6 +70,16 @@ class GroupConsumerTest {
     }
 
     @Override
+    public void dataLost(TopicPartition partition, long fromOffset, long toOffset) {
+      events.add("skipped to " + toOffset);
+    }
+
+    @Override
+    public void deletesMissed(TopicPartition partition) {
+      events.add("deletes missed");
+    }
+
+    @Override
     public void stopped(TopicPartition partition, long offset, Throwable failure) {
       events.add("stopped " + partition.getPartition() + " at " + offset);
     }
@@ -450,6 +460,29 @@ class GroupConsumerTest {
       group.append(0, 5);
       consumer.seek(FakeGroup.at(0), Position.newBuilder().setOffset(6).build());
       assertThat(poll(consumer)).extracting(ConsumedRecord::offset).startsWith(6L);
+    }
+  }
+
+  @Test
+  void missedTombstonesAreNoLostRecordsToAMemberThatSkipsLosses() throws Exception {
+    start(1, 5);
+    try (GroupConsumer consumer = client.consumer(options().withSkippedDataLoss())) {
+      poll(consumer);
+      group.tellLoss(0, 0);
+      group.tellLoss(0, 3);
+      await().until(() -> events.size() == 2);
+      assertThat(events).containsExactly("deletes missed", "skipped to 3");
+    }
+  }
+
+  @Test
+  void aCommitOfRecordsDoesNotPassTheTargetOfASeek() throws Exception {
+    start(1, 100);
+    try (GroupConsumer consumer = client.consumer(options().withManualCommits())) {
+      List<ConsumedRecord> records = poll(consumer);
+      consumer.seek(FakeGroup.at(0), at(2));
+      consumer.commit(records);
+      assertThat(group.committed(0)).isEqualTo(2);
     }
   }
 

@@ -92,7 +92,7 @@ public enum ClientMetric {
       Kind.COUNTER,
       "almadia.consumer.stops",
       "partitions",
-      "Partitions that stopped at a record whose handler failed",
+      "Partitions that a failure stopped until the application resumes them or seeks",
       "topic"),
   /** Partitions that were taken away. */
   CONSUMER_LOST_PARTITIONS(
@@ -135,7 +135,7 @@ public enum ClientMetric {
       Kind.GAUGE,
       "almadia.consumer.stopped.partitions",
       "partitions",
-      "Of those, the ones that a failure has stopped until the application resumes them or seeks",
+      "Of those, the ones that a failure holds up: they are being retried, or have stopped",
       "group"),
   /** Lag of this process's consumers. */
   CONSUMER_LAG_RECORDS(
