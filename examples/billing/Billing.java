@@ -40,7 +40,7 @@ public final class Billing {
 
   /** The bug: a call that fails may have stored the charge, and then the retry stores another. */
   private void chargeFaulty(Record charge) {
-    var request = ProduceRequest.newBuilder().setTopic(ledger).setRequireAllParts(true);
+    var request = ProduceRequest.newBuilder().setTopic(ledger);
     request.getBatchBuilder().getRecordsBuilder().addRecords(charge);
     retrying(() -> client.produce(request.build()));
   }

@@ -14,7 +14,6 @@ import (
 
 	pb "almadia.dev/almadia/v1"
 	"google.golang.org/grpc"
-	"google.golang.org/protobuf/proto"
 )
 
 const (
@@ -50,22 +49,15 @@ func openProducer(cluster *brokers, topic string) (*producer, error) {
 // send returns when all records are stored. After an error some may be stored, and the producer must not be used again.
 func (p *producer) send(records []*pb.Record) error {
 	request := &pb.ProduceRequest{
-		Topic:           p.topic,
-		Batch:           &pb.RecordBatch{Content: &pb.RecordBatch_Records{Records: &pb.RecordSet{Records: records}}},
-		ProducerId:      p.id,
-		ProducerEpoch:   p.epoch,
-		FirstSequence:   p.nextSequence,
-		RequireAllParts: proto.Bool(true),
+		Topic:         p.topic,
+		Batch:         &pb.RecordBatch{Content: &pb.RecordBatch_Records{Records: &pb.RecordSet{Records: records}}},
+		ProducerId:    p.id,
+		ProducerEpoch: p.epoch,
+		FirstSequence: p.nextSequence,
 	}
 	p.nextSequence += int64(len(records))
 	return p.cluster.retry(context.Background(), func(ctx context.Context, broker *grpc.ClientConn) error {
-		response, err := pb.NewProducerServiceClient(broker).Produce(ctx, request)
-		// Brokers of 0.4.0 and older ignore RequireAllParts.
-		for _, result := range response.GetResults() {
-			if result.Failure != nil {
-				return failureOfPart(result.Failure)
-			}
-		}
+		_, err := pb.NewProducerServiceClient(broker).Produce(ctx, request)
 		return err
 	})
 }

@@ -19,7 +19,7 @@ public final class Stubs {
     var producer = ProducerServiceGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     var consumer = ConsumerServiceGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
 
-    var write = ProduceRequest.newBuilder().setTopic(args[1]).setRequireAllParts(true);
+    var write = ProduceRequest.newBuilder().setTopic(args[1]);
     write.getBatchBuilder().getRecordsBuilder().addRecordsBuilder().setValue(ByteString.copyFromUtf8("paid"));
     var stored = producer.produce(write.build()).getResults(0);
 

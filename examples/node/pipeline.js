@@ -30,7 +30,7 @@ const call = (stub, method, request) => promisify(stub[method]).call(stub, reque
 async function stage(/** @type {Stub[]} */ [producer, transactions], /** @type {ConsumeRecords} */ part) {
   const records = part.batches.flatMap((batch) => batch.records.records).flatMap(transform);
   const { transaction } = await call(transactions, 'BeginTransaction', { group, timeout_ms: 15_000 });
-  const write = { topic: target, batch: { records: { records } }, transaction, require_all_parts: true };
+  const write = { topic: target, batch: { records: { records } }, transaction };
   /** @type {{ receipt: Buffer }[]} */
   const staged = records.length ? (await call(producer, 'Produce', write)).results : [];
   const offsets = [{ partition_session_id: part.partition_session_id, next_offset: part.next_offset }];

@@ -32,7 +32,7 @@ def stage(channel: grpc.Channel, part: consume.ConsumeRecords) -> consume.Consum
     results = [result for batch in part.batches for event in batch.records.records for result in process(event)]
     begin = BeginTransactionRequest(group=GROUP, timeout_ms=15_000)
     handle = transaction_service_pb2_grpc.TransactionServiceStub(channel).BeginTransaction(begin, timeout=10).transaction
-    write = ProduceRequest(topic=TARGET, batch={"records": {"records": results}}, transaction=handle, require_all_parts=True)
+    write = ProduceRequest(topic=TARGET, batch={"records": {"records": results}}, transaction=handle)
     staged = producer_service_pb2_grpc.ProducerServiceStub(channel).Produce(write, timeout=10).results if results else []
     offset = consume.SessionOffset(partition_session_id=part.partition_session_id, next_offset=part.next_offset)
     return consume.ConsumeCommit(transaction=handle, offsets=[offset], receipts=[s.receipt for s in staged], record_count=len(results))

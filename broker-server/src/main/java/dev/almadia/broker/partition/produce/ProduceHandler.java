@@ -172,7 +172,7 @@ public final class ProduceHandler {
         return Expectation.ALL_STAGED;
       }
       // A batch for one partition has several parts if its duplicates are in former partitions.
-      if (request.getRequireAllParts() || request.hasPartition()) {
+      if (!request.hasRequireAllParts() || request.getRequireAllParts() || request.hasPartition()) {
         return Expectation.ALL_PARTS;
       }
       return claim.isNamed() ? Expectation.NOTHING_TO_RESEND : Expectation.ANY_PART;

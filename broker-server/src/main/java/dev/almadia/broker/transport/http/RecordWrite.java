@@ -97,7 +97,9 @@ final class RecordWrite {
           HttpResponseStatus.OK, isMany ? "{\"records\":" + resultList() + "}" : results.get(0));
       return;
     }
-    ProduceRequest.Builder request = ProduceRequest.newBuilder().setTopic(topic);
+    // The response names each record's outcome, so it needs the results of a partial failure.
+    ProduceRequest.Builder request =
+        ProduceRequest.newBuilder().setTopic(topic).setRequireAllParts(false);
     batch
         .indexes()
         .forEach(

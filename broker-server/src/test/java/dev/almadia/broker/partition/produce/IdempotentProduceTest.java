@@ -319,6 +319,13 @@ class IdempotentProduceTest {
           .containsEntry("outcome", "UNKNOWN")
           .containsEntry("retry_class", "NO")
           .containsEntry("part_reason", "PRODUCER_FENCED");
+      assertThat(
+              refused(
+                  cluster,
+                  both.clearRequireAllParts(),
+                  ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
+                  Status.Code.UNKNOWN))
+          .containsEntry("part_reason", "PRODUCER_FENCED");
       assertThat(produce(cluster, 1, both.setRequireAllParts(false)).getResultsList())
           .extracting(PartitionResult::getOutcome)
           .containsExactly(DUPLICATE, WriteOutcome.WRITE_OUTCOME_NOT_APPLIED);

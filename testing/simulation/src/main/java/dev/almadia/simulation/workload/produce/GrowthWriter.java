@@ -109,7 +109,7 @@ final class GrowthWriter {
   }
 
   private void produce(int batch) {
-    ProduceRequest.Builder request = ProduceRequest.newBuilder();
+    ProduceRequest.Builder request = ProduceRequest.newBuilder().setRequireAllParts(false);
     if (namesPartition()) {
       request.setPartition(0);
     }

@@ -78,8 +78,10 @@ final class IdempotentProducer {
             .setBatch(batch.batch())
             .setProducerId(id)
             .setProducerEpoch(epoch)
-            .setRequireAllParts(requiresAllParts)
             .setFirstSequence(batch.firstSequence());
+    if (!requiresAllParts) {
+      request.setRequireAllParts(false);
+    }
     Integer named = batch.namedPartition();
     if (named != null) {
       request.setPartition(named);

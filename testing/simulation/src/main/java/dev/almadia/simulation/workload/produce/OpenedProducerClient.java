@@ -32,7 +32,8 @@ public final class OpenedProducerClient implements WorkloadClient {
    * @param givesUpShare how often it gives up what was not there when it opened again
    * @param onceMoreShare how often it sends again what is acknowledged
    * @param pauseMillis between two batches, on average
-   * @param followsRecipe it sets require_all_parts, and resends only as the retry class says
+   * @param followsRecipe it leaves require_all_parts unset, and resends only as the retry class
+   *     says
    */
   public record Style(
       InFlightBatch.Choice choice,

@@ -122,7 +122,10 @@ public final class ProducerClient implements WorkloadClient {
     private void send(@Nullable Integer broker) {
       attempts++;
       ProduceRequest.Builder request =
-          ProduceRequest.newBuilder().setTopic(batch.topic().name()).setBatch(batch.batch());
+          ProduceRequest.newBuilder()
+              .setTopic(batch.topic().name())
+              .setBatch(batch.batch())
+              .setRequireAllParts(false);
       Integer named = batch.namedPartition();
       if (named != null) {
         request.setPartition(named);
