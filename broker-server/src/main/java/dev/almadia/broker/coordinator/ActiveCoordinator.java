@@ -221,6 +221,7 @@ final class ActiveCoordinator {
       return now;
     }
     reconciler.renewLease(group, memberId, request.getMemberEpoch(), nowMs);
+    reconciler.renewRevocations(group, request.getRevokingSessionIdsList(), nowMs);
     Map<String, MemberReport> said = reports.computeIfAbsent(group, unused -> new HashMap<>());
     if (said.size() >= REPORTS_MAX) {
       said.clear();

@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.coordinator.core.GroupErrors;
+import dev.almadia.broker.coordinator.core.NeededDeletes;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -314,7 +315,7 @@ final class OffsetResets {
               return request.getValidateOnly()
                   ? CompletableFuture.completedFuture(planned.build())
                   : groups
-                      .change(command(request, moves, planned), call.getDeadline())
+                      .change(command(request, moves, found, planned), call.getDeadline())
                       .thenApply(result -> done(planned, result));
             });
   }
@@ -342,16 +343,22 @@ final class OffsetResets {
   }
 
   private GroupCommand command(
-      ResetOffsetsRequest request, List<Move> moves, ResetOffsetsResponse.Builder planned) {
+      ResetOffsetsRequest request,
+      List<Move> moves,
+      List<FoundPlace> found,
+      ResetOffsetsResponse.Builder planned) {
     ResetGroupOffsets.Builder reset =
         ResetGroupOffsets.newBuilder()
             .setMetadataRevision(broker.image().revision())
             .setRequestId(request.getRequestId());
     for (int i = 0; i < moves.size(); i++) {
-      reset.addOffsets(
+      OffsetToCommit.Builder offset =
           OffsetToCommit.newBuilder()
               .setSource(GroupDescriptions.sourceOf(moves.get(i).partition()))
-              .setOffset(planned.getChanges(i).getToOffset()));
+              .setOffset(planned.getChanges(i).getToOffset());
+      // Whoever places a group accepts the tombstones that are gone by then.
+      reset.addOffsets(
+          new NeededDeletes(found.get(i).getHighWatermark()).addTo(offset, broker.image()));
     }
     return GroupCommand.newBuilder().setGroup(request.getGroup()).setReset(reset).build();
   }

@@ -57,6 +57,11 @@ class ConsumeSessionTest {
     return GroupStream.terms("billing", "orders").setMemberId("m").setProgressIntervalMs(100);
   }
 
+  /** Only its credit and the transport limit such a member. */
+  private static ConsumeOpen.Builder unpaced() {
+    return terms().setPartitionCreditBytes(PLENTY);
+  }
+
   private GroupStream open(ConsumeOpen.Builder terms) {
     GroupStream member = GroupStream.open(cluster.channelTo(1), terms);
     member.credit(PLENTY, PLENTY);
@@ -220,7 +225,7 @@ class ConsumeSessionTest {
     for (int i = 0; i < 100; i++) {
       var unused = BrokerClusterTest.produce(cluster.channelTo(1), "orders", 1, "w" + i);
     }
-    GroupStream member = GroupStream.open(cluster.channelTo(1), terms());
+    GroupStream member = GroupStream.open(cluster.channelTo(1), unpaced());
     List<Long> ids = List.of(give(0, 0), give(1, 0));
     for (long id : ids) {
       progress(
@@ -281,7 +286,7 @@ class ConsumeSessionTest {
   @Test
   void whatTheClientNeverHeardOfGoesWithoutAWord() {
     GroupStream member = GroupStream.connect(cluster.channelTo(1), false);
-    member.send(ConsumeRequest.newBuilder().setOpen(terms()));
+    member.send(ConsumeRequest.newBuilder().setOpen(unpaced()));
     fillTransport(member);
     long id = give(1, 0);
     await().until(() -> reported(id).isPresent());

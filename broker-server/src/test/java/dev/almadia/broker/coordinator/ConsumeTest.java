@@ -228,6 +228,7 @@ class ConsumeTest {
         GroupStream.open(
             broker(1),
             GroupStream.terms("gaps", "gaps")
+                .setPartitionCreditBytes(PLENTY)
                 .setFilter(Filter.newBuilder().setKeyPrefix(ByteString.copyFromUtf8("a"))));
     first.credit(PLENTY, PLENTY);
     first.awaitOwned(2);

@@ -62,7 +62,11 @@ class RepeatedFetchTest {
             .allSatisfy(MutableRecordBatch::ensureValid);
       }
 
-      GroupStream member = GroupStream.open(channel, GroupStream.terms("readers", topic.name()));
+      GroupStream member =
+          GroupStream.open(
+              channel,
+              GroupStream.terms("readers", topic.name())
+                  .setPartitionCreditBytes(Integer.MAX_VALUE));
       member.credit(2 * RECORDS, Integer.MAX_VALUE);
       assertThat(member.awaitValues(2 * RECORDS)).hasSize(2 * RECORDS);
       assertThat(allocatedBytes(cluster, 1))

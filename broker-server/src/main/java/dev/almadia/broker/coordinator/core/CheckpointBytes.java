@@ -34,8 +34,8 @@ final class CheckpointBytes {
   /** A field of the consumer protocol with its tag. */
   private static final int EPOCH_BYTES = 6;
 
-  /** The round of a copied offset, with its tag. */
-  private static final int ROUND_BYTES = 11;
+  /** A number that few offsets have, such as the round of a copied one, with its tag. */
+  private static final int NUMBER_BYTES = 11;
 
   /** The time since which a group is idle, with its tag. */
   static final int IDLE_MARK_BYTES = 12;
@@ -54,7 +54,8 @@ final class CheckpointBytes {
         : PARTITION_BYTES
             + partition.getSource().getSerializedSize()
             + ofText(partition.getNote())
-            + (partition.getCopiedRound() == 0 ? 0 : ROUND_BYTES);
+            + (partition.getCopiedRound() == 0 ? 0 : NUMBER_BYTES)
+            + (partition.getNeedsDeletesFrom() == 0 ? 0 : NUMBER_BYTES);
   }
 
   /** The owner fields of a partition; 0 for one without an owner. */

@@ -217,7 +217,8 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
             .setRevoking(NativeProtocol.isRevoking(partition))
             .setReason(partition.getReason());
     if (offset.hasCommittedOffset()) {
-      view.setCommittedOffset(offset.getCommittedOffset());
+      view.setCommittedOffset(offset.getCommittedOffset())
+          .setNeedsDeletesFrom(offset.getNeedsDeletesFrom());
     }
     return view.build();
   }

@@ -167,4 +167,37 @@ public final class GroupErrors {
         "committed_offset",
         committed);
   }
+
+  /** Compaction has removed tombstones that a group at this offset needed. */
+  public static BrokerError deletesMissed(
+      String group, GroupSource source, long offset, long deletesRemovedBefore) {
+    String seek = "'almadia groups seek " + group + " --to ";
+    String place = " " + source.getTopic() + " -p " + source.getPartition() + "'";
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_DELETES_MISSED,
+        "Compaction has removed tombstones that group '"
+            + group
+            + "' had not read in partition "
+            + source.getPartition()
+            + " of topic '"
+            + source.getTopic()
+            + "', so a table built from its records may keep deleted keys. Build it again after "
+            + seek
+            + "start"
+            + place
+            + ", or keep it and go on with "
+            + seek
+            + offset
+            + place,
+        "group",
+        group,
+        "topic",
+        source.getTopic(),
+        "partition",
+        source.getPartition(),
+        "requested",
+        offset,
+        "deletes_removed_before",
+        deletesRemovedBefore);
+  }
 }

@@ -120,6 +120,7 @@ final class GroupOffsets {
             .setCommittedOffset(offset.getOffset())
             .setNote(offset.getKeepsNote() ? known.getNote() : offset.getNote())
             .setCommitTimeMs(timeMs)
+            .setNeedsDeletesFrom(offset.getNeedsDeletesFrom())
             .clearLeaderEpoch()
             .clearCopiedRound()
             .clearNegativeOffset()

@@ -114,6 +114,14 @@ public final class GroupReconciler {
     }
   }
 
+  /** Restarts the timeouts of the revocations that a member's session has named in its watch. */
+  public void renewRevocations(String group, List<Long> sessionIds, long nowMs) {
+    GroupTimers timers = timersByGroup.get(group);
+    if (timers != null) {
+      timers.renewRevocations(sessionIds, nowMs);
+    }
+  }
+
   /** Whether the last turn found that the group has the assignment that it should have. */
   public boolean isPlanned(CoordinatorMachine machine, String name) {
     ConsumerGroup group = machine.find(name);

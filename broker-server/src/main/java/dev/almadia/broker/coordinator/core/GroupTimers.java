@@ -34,7 +34,7 @@ final class GroupTimers {
   /** Lease state by member id. */
   private final Map<String, Presence> presences = new HashMap<>();
 
-  /** Start of each revocation by partition session id; monotonic time. */
+  /** Start or last renewal of each revocation by partition session id; monotonic time. */
   private final Map<Long, Long> revokingSinceMs = new HashMap<>();
 
   /** Commands proposed within the last REPEAT_MS; monotonic time. */
@@ -78,6 +78,11 @@ final class GroupTimers {
     if (known != null && known.memberEpoch() == memberEpoch && !known.isAway()) {
       presences.put(memberId, new Presence(memberEpoch, false, nowMs));
     }
+  }
+
+  /** Restarts the timeouts of these revocations, because their session enforces them. */
+  void renewRevocations(List<Long> sessionIds, long nowMs) {
+    sessionIds.forEach(sessionId -> revokingSinceMs.replace(sessionId, nowMs));
   }
 
   /**

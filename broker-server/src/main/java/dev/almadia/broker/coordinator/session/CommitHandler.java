@@ -150,7 +150,7 @@ final class CommitHandler {
     }
     committingSkipped = true;
     membership.commit(
-        skipped.stream().map(CommitHandler::skippedOffset).toList(),
+        skipped.stream().map(this::skippedOffset).toList(),
         results -> {
           committingSkipped = false;
           for (int item = 0; item < skipped.size(); item++) {
@@ -173,19 +173,15 @@ final class CommitHandler {
     return check(offset, partition, isFirst)
         .map(
             ok ->
-                OffsetToCommit.newBuilder()
-                    .setSource(partition.source())
-                    .setPartitionSessionId(sessionId)
-                    .setOffset(partition.toCommit(offset.getNextOffset()))
+                partition
+                    .commitOf(partition.toCommit(offset.getNextOffset()), context.broker().image())
                     .setNote(offset.getNote())
                     .build());
   }
 
-  private static OffsetToCommit skippedOffset(OwnedPartition partition) {
-    return OffsetToCommit.newBuilder()
-        .setSource(partition.source())
-        .setPartitionSessionId(partition.sessionId())
-        .setOffset(partition.nextOffset())
+  private OffsetToCommit skippedOffset(OwnedPartition partition) {
+    return partition
+        .commitOf(partition.nextOffset(), context.broker().image())
         .setKeepsNote(true)
         .build();
   }

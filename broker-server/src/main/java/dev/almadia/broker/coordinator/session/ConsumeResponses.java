@@ -110,6 +110,17 @@ final class ConsumeResponses {
         .build();
   }
 
+  static OpaqueConsumeResponse deletesMissed(OwnedPartition partition) {
+    return OpaqueConsumeResponse.newBuilder()
+        .setDataLoss(
+            ConsumeDataLoss.newBuilder()
+                .setPartitionSessionId(partition.sessionId())
+                .setFromOffset(partition.nextOffset())
+                .setToOffset(partition.nextOffset())
+                .setDeletesMissed(true))
+        .build();
+  }
+
   static OpaqueConsumeResponse seeked(OwnedPartition partition) {
     return OpaqueConsumeResponse.newBuilder()
         .setSeeked(

@@ -107,7 +107,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     return state == State.ENDED;
   }
 
-  /** Whether the client has uncommitted records and has been silent for too long. */
+  /** Whether a partition of the member is stalled. */
   boolean isStalled() {
     return stalled;
   }

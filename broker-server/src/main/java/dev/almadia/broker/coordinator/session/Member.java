@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.coordinator.core.Credit;
 import dev.almadia.broker.coordinator.core.GroupErrors;
+import dev.almadia.broker.coordinator.core.UnansweredMessages.Answer;
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
@@ -16,9 +17,11 @@ import dev.almadia.v1.ConsumeCredit;
 import dev.almadia.v1.ConsumeDirectReads;
 import dev.almadia.v1.ConsumeRequest;
 import dev.almadia.v1.ConsumeSeek;
+import dev.almadia.v1.SessionOffset;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A consumer that has joined its group. Dispatches the client's messages and the coordinator's
@@ -46,6 +49,7 @@ final class Member implements Membership.Listener, RecordSender.Session {
   private final CommitHandler commits;
   private final TransactionCommits transactions;
   private final ProgressReporter progress;
+  private final StallWatch stalls;
   private final DirectReads direct;
   private boolean leaving;
   private long leaveUntilNanos;
@@ -63,6 +67,7 @@ final class Member implements Membership.Listener, RecordSender.Session {
     this.commits = new CommitHandler(context, membership, assignment);
     this.transactions = new TransactionCommits(context, membership, assignment, commits, stream);
     this.progress = new ProgressReporter(context, sender, assignment.partitions());
+    this.stalls = new StallWatch(context, assignment.partitions().values());
     this.direct = new DirectReads(context, membership, assignment, sender);
   }
 
@@ -84,7 +89,7 @@ final class Member implements Membership.Listener, RecordSender.Session {
       case SEEK -> seek(request.getSeek());
       case LEAVE -> leave();
       case HEARTBEAT -> {
-        progress.heartbeat(request.getHeartbeat().getStalled());
+        stalls.heartbeat(request.getHeartbeat().getStalled());
         return;
       }
       case DIRECT_READS -> {
@@ -94,7 +99,7 @@ final class Member implements Membership.Listener, RecordSender.Session {
       case OPEN, MESSAGE_NOT_SET ->
           stream.fail(Errors.invalid("message", "", "must be of a type that this broker knows"));
     }
-    progress.clientActive();
+    stalls.clientActive();
     sender.resume();
   }
 
@@ -104,13 +109,22 @@ final class Member implements Membership.Listener, RecordSender.Session {
       stream.fail(valid.error());
     } else if (credit.getPartitionSessionId() == 0) {
       sender.credit().grant(credit.getRecords(), credit.getBytes());
+      answered(sender.pace().granted(credit.getRecords(), credit.getBytes(), context.nanoTime()));
     } else {
+      sender.pace().readAhead();
       forEach(
           List.of(credit.getPartitionSessionId()),
           partition -> {
             partition.credit().grant(credit.getRecords(), credit.getBytes());
+            partition.held().progressed(context.nanoTime());
             sender.resume(partition);
           });
+    }
+  }
+
+  private void answered(@Nullable Answer answer) {
+    if (answer != null) {
+      assignment.answered(answer.sentNanos());
     }
   }
 
@@ -128,7 +142,14 @@ final class Member implements Membership.Listener, RecordSender.Session {
     Decision<Ok> valid = commits.check(commit);
     if (valid.isRefused()) {
       stream.fail(valid.error());
-    } else if (context.isExactlyOnce()) {
+      return;
+    }
+    for (SessionOffset offset : commit.getOffsetsList()) {
+      long sessionId = offset.getPartitionSessionId();
+      assignment.committing(sessionId, offset.getNextOffset());
+      answered(sender.pace().committed(sessionId, offset.getNextOffset(), context.nanoTime()));
+    }
+    if (context.isExactlyOnce()) {
       transactions.handle(commit);
     } else {
       commits.handle(commit);
@@ -265,11 +286,12 @@ final class Member implements Membership.Listener, RecordSender.Session {
     assignment.tick();
     sender.tick();
     progress.tick();
+    stalls.tick();
     if (!leaving) {
       commits.commitSkipped();
     }
     leaveIfSettled();
-    if (!leaving && !removed && progress.isBeyondLimit()) {
+    if (!leaving && !removed && stalls.isBeyondLimit()) {
       evict();
     }
   }
@@ -298,7 +320,12 @@ final class Member implements Membership.Listener, RecordSender.Session {
 
   @Override
   public boolean isStalled() {
-    return progress.isStalled();
+    return stalls.isStalled();
+  }
+
+  @Override
+  public List<Long> revokingIds() {
+    return assignment.revokingIds();
   }
 
   @Override

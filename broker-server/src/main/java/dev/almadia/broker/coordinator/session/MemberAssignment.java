@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.session;
 
+import dev.almadia.broker.coordinator.core.NeededDeletes;
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.routing.BrokerContext;
@@ -9,7 +10,6 @@ import dev.almadia.internal.v1.GroupResult;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.MemberPartition;
 import dev.almadia.internal.v1.OffsetResult;
-import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.WatchMemberResponse;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.Earliest;
@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -45,6 +46,7 @@ final class MemberAssignment {
   private final OffsetFinder finder;
   private final GroupResult joined;
   private final NavigableMap<Long, OwnedPartition> partitions = new TreeMap<>();
+  private final Set<OwnedPartition> revoking = new LinkedHashSet<>();
   private long highestId; // highest partition session id seen
   private boolean pausedAll; // new partitions start paused
 
@@ -112,7 +114,11 @@ final class MemberAssignment {
 
   private void begin(MemberPartition given) {
     OwnedPartition partition =
-        new OwnedPartition(given, sender.newPoller(given.getSource()), pausedAll);
+        new OwnedPartition(
+            given,
+            sender.newPoller(given.getSource()),
+            NeededDeletes.of(given, broker.image()),
+            pausedAll);
     partition.credit().grant(0, context.options().getPartitionCreditBytes());
     partitions.put(partition.sessionId(), partition);
     if (given.getRevoking()) {
@@ -188,13 +194,9 @@ final class MemberAssignment {
    * the position was "latest" and this member never committed.
    */
   private void commitStart(OwnedPartition partition, ResolvedOffset found) {
+    partition.deletes().waiveBefore(found.getHighWatermark());
     membership.commit(
-        List.of(
-            OffsetToCommit.newBuilder()
-                .setSource(partition.source())
-                .setPartitionSessionId(partition.sessionId())
-                .setOffset(found.getOffset())
-                .build()),
+        List.of(partition.commitOf(found.getOffset(), broker.image()).build()),
         results -> {
           OffsetResult result = results.get(0);
           if (result.getFailure().getReason().equals("GROUP_LIMIT")) {
@@ -238,10 +240,40 @@ final class MemberAssignment {
       if (partition.promised() == null && outbox.isAssignmentQueued(partition.sessionId())) {
         release(partition, false, reason);
       } else {
-        long graceNanos = TimeUnit.MILLISECONDS.toNanos(context.options().getRevokeTimeoutMs());
-        partition.revoke(reason, context.nanoTime() + graceNanos);
+        partition.revoke(reason, context.nanoTime(), revokeDeadlineNanos());
+        revoking.add(partition);
         announceRevocation(partition);
       }
+    }
+  }
+
+  private long revokeDeadlineNanos() {
+    return context.nanoTime()
+        + TimeUnit.MILLISECONDS.toNanos(context.options().getRevokeTimeoutMs());
+  }
+
+  /** The session ids of the partitions that the client must release. */
+  List<Long> revokingIds() {
+    return revoking.stream().map(OwnedPartition::sessionId).toList();
+  }
+
+  /** The client has answered records, so it has come closer to the revocations behind them. */
+  void answered(long sentNanos) {
+    for (OwnedPartition partition : revoking) {
+      if (partition.isRevokedAfter(sentNanos)) {
+        partition.extendRevocation(revokeDeadlineNanos());
+      }
+    }
+  }
+
+  /** The client commits an offset. While it advances a revoked partition, that gets more time. */
+  void committing(long sessionId, long offset) {
+    OwnedPartition partition = partitions.get(sessionId);
+    if (partition != null
+        && offset <= partition.commitMax()
+        && partition.held().committed(offset, context.nanoTime())
+        && partition.is(Phase.REVOKING)) {
+      partition.extendRevocation(revokeDeadlineNanos());
     }
   }
 
@@ -273,8 +305,8 @@ final class MemberAssignment {
   /** Releases partitions whose revocation has timed out. Called a few times a second. */
   void tick() {
     long now = context.nanoTime();
-    for (OwnedPartition partition : partitions.values()) {
-      if (partition.is(Phase.REVOKING) && now - partition.revokeUntilNanos() >= 0) {
+    for (OwnedPartition partition : List.copyOf(revoking)) {
+      if (now - partition.revokeUntilNanos() >= 0) {
         release(partition, true, RevokeReason.REVOKE_REASON_TIMEOUT);
       }
     }
@@ -306,6 +338,7 @@ final class MemberAssignment {
 
   private void end(OwnedPartition partition, boolean lost, RevokeReason reason) {
     sender.drop(partition);
+    revoking.remove(partition);
     boolean isTold =
         !partition.is(Phase.STARTING) && !outbox.isAssignmentQueued(partition.sessionId());
     if (!isTold) {

@@ -51,8 +51,10 @@ final class Membership {
     /** The delivery reports for the next watch. */
     List<DeliveryReport> reports();
 
-    /** Whether the client has uncommitted records and has been silent for too long. */
     boolean isStalled();
+
+    /** The partitions whose revocation the session is timing. */
+    List<Long> revokingIds();
 
     /** The assignment has changed; {@link #renewed} follows. */
     void changed(WatchMemberResponse view);
@@ -132,6 +134,7 @@ final class Membership {
             .setMaxWaitMs(WATCH_MS)
             .addAllReports(listener.reports())
             .setStalled(listener.isStalled())
+            .addAllRevokingSessionIds(listener.revokingIds())
             .build();
     callContext.run(
         () ->

@@ -2,9 +2,13 @@
 package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.coordinator.core.Credit;
+import dev.almadia.broker.coordinator.core.HeldRecords;
+import dev.almadia.broker.coordinator.core.NeededDeletes;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.partition.read.PartitionPoller;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.MemberPartition;
+import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.v1.DirectRead;
 import dev.almadia.v1.RevokeReason;
 import dev.almadia.v1.WaitReason;
@@ -45,11 +49,11 @@ final class OwnedPartition {
   private boolean endKnown; // the leader has reported a high watermark
   private long commitMax; // highest nextOffset so far, by delivery or seek
   private long committedOffset; // highest commit that the coordinator confirmed
-  private long deliveredOffset; // highest end of a sent piece; at most commitMax
   private long rereadFrom = Long.MAX_VALUE; // target of a seek since the last transaction
   private long countedOffset; // highest offset that the client named in a committed transaction
-  private long uncommittedSinceNanos; // when deliveredOffset last rose above committedOffset
   private final FilteredGaps gaps = new FilteredGaps();
+  private final HeldRecords held = new HeldRecords();
+  private final NeededDeletes deletes;
 
   // Reading.
   private final PartitionPoller poller;
@@ -63,6 +67,7 @@ final class OwnedPartition {
   // Obstacles to delivery.
   private boolean paused; // by the client
   private boolean halted; // by an error, until the client seeks
+  private long haltedNanos; // when that error came
   private boolean givenBack; // for good; a late copy of the give-back must meet no newer commit
   private boolean seeking; // a seek has begun and is not complete
   private long seekOffset = NONE; // target of that seek, once resolved
@@ -70,6 +75,7 @@ final class OwnedPartition {
 
   // Revocation.
   private RevokeReason revokeReason = RevokeReason.REVOKE_REASON_UNSPECIFIED;
+  private long revokeBeganNanos; // REVOKING: no records were sent after this
   private long revokeUntilNanos; // REVOKING: the client's deadline
   private boolean told; // RELEASED: the client knew the partition
   private boolean lost; // RELEASED: the client did not release it itself
@@ -82,7 +88,9 @@ final class OwnedPartition {
   private long reportedOffset = -1; // -1 forces a new report
   private WaitReason reportedReason = WaitReason.WAIT_REASON_UNSPECIFIED;
 
-  OwnedPartition(MemberPartition given, PartitionPoller poller, boolean paused) {
+  OwnedPartition(
+      MemberPartition given, PartitionPoller poller, NeededDeletes deletes, boolean paused) {
+    this.deletes = deletes;
     this.poller = poller;
     this.sessionId = given.getPartitionSessionId();
     this.source = given.getSource();
@@ -124,16 +132,26 @@ final class OwnedPartition {
     skippedFrom = startOffset;
     committedOffset = startOffset;
     countedOffset = startOffset;
-    deliveredOffset = startOffset;
+    held.committed(startOffset, nowNanos);
     commitMax = startOffset;
     highWatermark = end;
     sentNanos = nowNanos;
   }
 
   /** Starts a revocation; the client must release the partition by the deadline. */
-  void revoke(RevokeReason reason, long untilNanos) {
+  void revoke(RevokeReason reason, long nowNanos, long untilNanos) {
     transitionTo(Phase.REVOKING);
     revokeReason = reason;
+    revokeBeganNanos = nowNanos;
+    revokeUntilNanos = untilNanos;
+  }
+
+  /** Whether a message that was sent at this time precedes the revocation in the stream. */
+  boolean isRevokedAfter(long sentNanos) {
+    return revokeBeganNanos - sentNanos >= 0;
+  }
+
+  void extendRevocation(long untilNanos) {
     revokeUntilNanos = untilNanos;
   }
 
@@ -216,12 +234,9 @@ final class OwnedPartition {
 
   /** Records that a piece was sent. */
   void delivered(long recordsEnd, long endOffset, long nowNanos) {
-    if (!hasUncommitted()) {
-      uncommittedSinceNanos = nowNanos;
-    }
+    held.sent(nextOffset, recordsEnd, nowNanos);
     moveTo(endOffset);
     gaps.add(recordsEnd, endOffset);
-    deliveredOffset = Math.max(deliveredOffset, endOffset);
     sentNanos = nowNanos;
     if (!isCaughtUp()) {
       sentReason = WaitReason.WAIT_REASON_UNSPECIFIED;
@@ -265,6 +280,20 @@ final class OwnedPartition {
     return gaps.committed(offset);
   }
 
+  /** The command that commits this offset. */
+  OffsetToCommit.Builder commitOf(long offset, MetadataImage image) {
+    return deletes.addTo(
+        OffsetToCommit.newBuilder()
+            .setSource(source)
+            .setPartitionSessionId(sessionId)
+            .setOffset(offset),
+        image);
+  }
+
+  NeededDeletes deletes() {
+    return deletes;
+  }
+
   /** The target of a seek since this was last asked; {@link Long#MAX_VALUE} if there was none. */
   long takeSeekTarget() {
     long target = rereadFrom;
@@ -295,14 +324,9 @@ final class OwnedPartition {
     committedOffset = Math.max(committedOffset, offset);
   }
 
-  /** Whether the client has records that it has not committed. */
-  boolean hasUncommitted() {
-    return deliveredOffset > committedOffset;
-  }
-
-  /** Since when the client has continuously had uncommitted records. */
-  long uncommittedSinceNanos() {
-    return uncommittedSinceNanos;
+  /** The records that the client has and has not committed. */
+  HeldRecords held() {
+    return held;
   }
 
   boolean isCaughtUp() {
@@ -379,9 +403,15 @@ final class OwnedPartition {
   }
 
   /** Stops reading until the client seeks. */
-  void halt() {
+  void halt(long nowNanos) {
     halted = true;
+    haltedNanos = nowNanos;
     seeking = false;
+  }
+
+  /** How long an error has stopped the partition; 0 if none has. */
+  long haltedForNanos(long nowNanos) {
+    return halted ? nowNanos - haltedNanos : 0;
   }
 
   /** Stops reading for the rest of this stream. */
@@ -409,6 +439,9 @@ final class OwnedPartition {
       return false;
     }
     moveTo(seekOffset);
+    held.dropped();
+    // A client that goes back has seen the tombstones among its committed records.
+    deletes.waiveBefore(committedOffset);
     gaps.forgetAfter(nextOffset);
     rereadFrom = nextOffset;
     seekOffset = NONE;

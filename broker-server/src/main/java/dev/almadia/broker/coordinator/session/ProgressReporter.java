@@ -10,15 +10,12 @@ import java.util.NavigableMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends progress messages to the client, builds delivery reports for the coordinator, and detects a
- * stalled client. Stream executor only.
+ * Sends progress messages to the client, and builds delivery reports for the coordinator. Stream
+ * executor only.
  */
 final class ProgressReporter {
   /** A wait reason is sent once it has lasted this long; most end sooner. */
   private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** A client with uncommitted records is shown as stalled after this much silence. */
-  private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /** Most partitions in a report; the group's description has no report for the others. */
   private static final int REPORTS_MAX = 1_000;
@@ -27,10 +24,8 @@ final class ProgressReporter {
   private final Outbox outbox;
   private final RecordSender sender;
   private final NavigableMap<Long, OwnedPartition> partitions;
-  private long activeNanos;
   private long idleSentNanos;
   private boolean groupPaused;
-  private boolean saysStalled; // by the client's last heartbeat
 
   ProgressReporter(
       SessionContext context, RecordSender sender, NavigableMap<Long, OwnedPartition> partitions) {
@@ -38,21 +33,11 @@ final class ProgressReporter {
     this.outbox = context.outbox();
     this.sender = sender;
     this.partitions = partitions;
-    this.activeNanos = context.nanoTime();
-    this.idleSentNanos = activeNanos;
+    this.idleSentNanos = context.nanoTime();
   }
 
   void pauseGroup(boolean now) {
     groupPaused = now;
-  }
-
-  /** Notes that the client has sent a message. */
-  void clientActive() {
-    activeNanos = context.nanoTime();
-  }
-
-  void heartbeat(boolean isStalled) {
-    saysStalled = isStalled;
   }
 
   /** Sends due progress messages while the client reads. Called a few times a second. */
@@ -119,25 +104,5 @@ final class ProgressReporter {
   /** The last reports may not have arrived, or the coordinator is another broker now. */
   void reportAgain() {
     partitions.values().forEach(OwnedPartition::forgetReport);
-  }
-
-  /** Whether the client says so, or has uncommitted records and has been inactive for too long. */
-  boolean isStalled() {
-    return saysStalled || isSilentFor(STALLED_NANOS) || isBeyondLimit();
-  }
-
-  /** Whether that inactivity exceeds the stall limit that the client set. */
-  boolean isBeyondLimit() {
-    long limitMs = context.options().getStallLimitMs();
-    return limitMs > 0 && isSilentFor(TimeUnit.MILLISECONDS.toNanos(limitMs));
-  }
-
-  private boolean isSilentFor(long nanos) {
-    long now = context.nanoTime();
-    return now - activeNanos >= nanos
-        && partitions.values().stream()
-            .anyMatch(
-                partition ->
-                    partition.hasUncommitted() && now - partition.uncommittedSinceNanos() >= nanos);
   }
 }

@@ -2,6 +2,8 @@
 package dev.almadia.broker.coordinator.session;
 
 import dev.almadia.broker.coordinator.core.Credit;
+import dev.almadia.broker.coordinator.core.DeliveryPace;
+import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
@@ -17,13 +19,13 @@ import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.OffsetResult;
-import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.DirectRead;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.WaitReason;
 import io.micrometer.core.instrument.Counter;
@@ -34,9 +36,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Polls the partitions of a member and sends their records within the client's credit. Each
- * partition buffers at most one read, and partitions take turns in a {@link SendQueue}. Stream
- * executor only.
+ * Polls the partitions of a member and sends their records within the client's credit and {@link
+ * DeliveryPace}. Each partition buffers at most one read, and partitions take turns in a {@link
+ * SendQueue}. Stream executor only.
  *
  * <p>A partition that is paused or out of its own credit drops its buffer and reads it again later.
  * Otherwise a few paused partitions could fill the session's buffer.
@@ -78,6 +80,7 @@ final class RecordSender {
   private final SharedPolls shared;
   private final StreamMemory memory;
   private final Credit credit = new Credit();
+  private final DeliveryPace pace;
 
   private final SendQueue<OwnedPartition> sendQueue = new SendQueue<>();
 
@@ -100,6 +103,7 @@ final class RecordSender {
     this.session = session;
     this.finder = new OffsetFinder(context);
     this.delivered = delivered;
+    this.pace = new DeliveryPace(options);
     this.memory = new StreamMemory(context.broker().memory(), context.call());
     this.turns = new ReadTurns(memory::bufferBytes, session::partitionCount, this::mayRead);
     this.shared =
@@ -112,6 +116,10 @@ final class RecordSender {
   /** The client's credit for the whole session. */
   Credit credit() {
     return credit;
+  }
+
+  DeliveryPace pace() {
+    return pace;
   }
 
   void pauseGroup(boolean now) {
@@ -150,6 +158,9 @@ final class RecordSender {
     }
     memory.tick(this::maySend, () -> sendQueue.drain(() -> true, this::readLater), this::resume);
     turns.tick();
+    if (pace.opensWithTime()) {
+      resume();
+    }
   }
 
   private boolean maySend() {
@@ -208,7 +219,11 @@ final class RecordSender {
   }
 
   private boolean mayDeliver() {
-    return !closing && !groupPaused && credit.isOpen() && membership.hasLease();
+    return !closing
+        && !groupPaused
+        && credit.isOpen()
+        && pace.isOpen(context.nanoTime())
+        && membership.hasLease();
   }
 
   /** Half of the buffer must be free; otherwise reads would often not fit and be wasted. */
@@ -243,13 +258,17 @@ final class RecordSender {
 
   private PartitionReader.Limits limitsOf(OwnedPartition partition) {
     Credit own = partition.credit();
-    long records = credit.recordsLeft();
+    long records = recordsMax();
     long bytes = credit.bytesLeft();
     if (own.isGranted()) {
       records = Math.min(records, own.recordsLeft());
       bytes = Math.min(bytes, own.bytesLeft());
     }
     return new PartitionReader.Limits((int) Math.min(Integer.MAX_VALUE, records), bytes, waitMs());
+  }
+
+  private long recordsMax() {
+    return Math.min(credit.recordsLeft(), pace.recordsMax(context.nanoTime()));
   }
 
   /** With a filter, an empty response advances the offset, so polls end when progress is due. */
@@ -273,7 +292,9 @@ final class RecordSender {
       OpaqueFetchResponse response = fetched.response();
       partition.updateHighWatermark(response.getHighWatermark());
       partition.servedBy(response.getServedBy());
-      if (response.getBatchesCount() == 0) {
+      if (!passesDeletes(partition, response)) {
+        fetched.buffers().release();
+      } else if (response.getBatchesCount() == 0) {
         partition.skipTo(response.getNextOffset());
       } else if (!buffer(partition, new BufferedBatches(response, fetched.buffers()))) {
         fetched.buffers().release();
@@ -319,6 +340,24 @@ final class RecordSender {
     }
   }
 
+  /** Tells the client of missed tombstones, and returns whether the partition goes on. */
+  private boolean passesDeletes(OwnedPartition partition, OpaqueFetchResponse response) {
+    long offset = partition.nextOffset();
+    long removedBefore = response.getDeletesRemovedBefore();
+    if (!partition.deletes().isMissed(offset, response)) {
+      return true;
+    }
+    if (options.getOnDataLoss() == OnDataLoss.ON_DATA_LOSS_SKIP) {
+      partition.deletes().waiveBefore(removedBefore);
+      outbox.send(partition.sessionId(), ConsumeResponses.deletesMissed(partition));
+      return true;
+    }
+    halt(
+        partition,
+        GroupErrors.deletesMissed(options.getGroup(), partition.source(), offset, removedBefore));
+    return false;
+  }
+
   private boolean buffer(OwnedPartition partition, BufferedBatches batches) {
     if (bufferedBytes > 0 && bufferedBytes + batches.bytes() > ReadTurns.BUFFER_BYTES_MAX) {
       return false;
@@ -335,7 +374,7 @@ final class RecordSender {
   }
 
   private void halt(OwnedPartition partition, BrokerError error) {
-    partition.halt();
+    partition.halt(context.nanoTime());
     outbox.send(partition.sessionId(), ConsumeResponses.error(partition.sessionId(), error));
   }
 
@@ -378,9 +417,9 @@ final class RecordSender {
     BufferedBatches.Piece piece =
         own.isGranted()
             ? buffered.take(
-                Math.min(credit.recordsLeft(), own.recordsLeft()),
+                Math.min(recordsMax(), own.recordsLeft()),
                 Math.min(credit.bytesLeft(), own.bytesLeft()))
-            : buffered.take(credit.recordsLeft(), credit.bytesLeft());
+            : buffered.take(recordsMax(), credit.bytesLeft());
     credit.charge(piece.records(), piece.bytes());
     own.charge(piece.records(), piece.bytes());
     if (buffered.isEmpty()) {
@@ -393,6 +432,12 @@ final class RecordSender {
   private void send(OwnedPartition partition, BufferedBatches.Piece piece) {
     bufferedBytes -= piece.bytes();
     partition.delivered(piece.recordsEnd(), piece.nextOffset(), context.nanoTime());
+    pace.sent(
+        partition.sessionId(),
+        piece.recordsEnd(),
+        piece.records(),
+        piece.bytes(),
+        context.nanoTime());
     delivered.increment((double) piece.records());
     outbox.sendNow(ConsumeResponses.records(partition, piece, session.leaderOf(partition)));
     piece.buffers().release();
@@ -411,12 +456,7 @@ final class RecordSender {
     promisedCount++;
     partition.promise(piece);
     membership.commit(
-        List.of(
-            OffsetToCommit.newBuilder()
-                .setSource(partition.source())
-                .setPartitionSessionId(partition.sessionId())
-                .setOffset(piece.nextOffset())
-                .build()),
+        List.of(partition.commitOf(piece.nextOffset(), context.broker().image()).build()),
         results -> committed(partition, piece, results.get(0)));
   }
 
@@ -429,6 +469,7 @@ final class RecordSender {
     }
     if (!result.hasFailure()) {
       partition.committed(result.getCommittedOffset());
+      partition.held().committed(result.getCommittedOffset(), context.nanoTime());
       promised.add(partition);
       resume();
       return;
@@ -442,7 +483,7 @@ final class RecordSender {
     }
     // The partition has moved, as the next watch will show. Its new owner gets uncommitted records.
     drop(partition);
-    partition.halt();
+    partition.halt(context.nanoTime());
     session.promiseSettled(partition);
   }
 
@@ -463,6 +504,8 @@ final class RecordSender {
         () -> partition.round() == round,
         found -> {
           partition.updateHighWatermark(found.getHighWatermark());
+          // Clients seek to their own offset after a pause, but choose any other position anew.
+          partition.deletes().waiveBefore(found.getHighWatermark());
           partition.seekResolved(found.getOffset());
           completeSeek(partition);
           resume();
@@ -498,6 +541,8 @@ final class RecordSender {
     if (!credit.isOpen() || (own.isGranted() && !own.isOpen())) {
       return WaitReason.WAIT_REASON_NO_CREDIT;
     }
-    return outbox.isOpen() ? WaitReason.WAIT_REASON_UNSPECIFIED : WaitReason.WAIT_REASON_NOT_READ;
+    return outbox.isOpen() && pace.isOpen(context.nanoTime())
+        ? WaitReason.WAIT_REASON_UNSPECIFIED
+        : WaitReason.WAIT_REASON_NOT_READ;
   }
 }

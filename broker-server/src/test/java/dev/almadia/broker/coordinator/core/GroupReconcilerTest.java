@@ -234,6 +234,27 @@ class GroupReconcilerTest {
   }
 
   @Test
+  void aRevocationTimesOutFromTheLastWatchThatNamedIt() {
+    JoinGroup.Builder slow = reader("a", "orders").setRevokeTimeoutMs(500);
+    long a = toy.apply(command().setJoin(slow).build()).getMemberEpoch();
+    settle();
+    long b = toy.join("b");
+    settle();
+    List<Long> named = toy.view("a", a).stream().map(one -> one.getPartitionSessionId()).toList();
+    keeper.renewRevocations(GROUP, named, nowMs + 100);
+
+    nowMs += 599 + GroupReconciler.REVOKE_MARGIN_MS;
+    keeper.renewLease(GROUP, "a", a, nowMs - 1);
+    keeper.renewLease(GROUP, "b", b, nowMs - 1);
+    settle();
+    assertThat(countOf("b")).isZero();
+    nowMs++;
+    settle();
+
+    assertThat(countOf("b")).isEqualTo(3);
+  }
+
+  @Test
   void resumesAGroupWhenItsPauseIsOver() {
     toy.join("a");
     toy.apply(

@@ -212,6 +212,7 @@ class MemoryGateTest {
             .setGroup("g")
             .setMemberId("m")
             .addTopics("full")
+            .setPartitionCreditBytes(100 * MIB)
             .setInitialPosition(EARLIEST);
     var member =
         start(

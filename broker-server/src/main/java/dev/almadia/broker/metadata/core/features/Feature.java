@@ -138,7 +138,9 @@ public enum Feature {
   /** A job's row says whether one of its leases has expired. */
   ISOLATED_JOBS("isolated-jobs", 6),
   /** Jobs that wait for a time are stored packed, and do not count for max_open. */
-  PARKED_JOBS("parked-jobs", 6);
+  PARKED_JOBS("parked-jobs", 6),
+  /** A group's offset records from where the group needs tombstones. */
+  MISSED_DELETES("missed-deletes", 6);
 
   private final String apiName;
   private final int level;

@@ -5,7 +5,10 @@ import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
 import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimRandom;
@@ -60,6 +63,7 @@ public final class CompactionWorkload implements Workload {
   private final TopicConfig config;
   private final boolean isTiered;
   private @Nullable Tiers tiers;
+  private boolean hasMember;
 
   /** Null on a shared topic, whose other clients earn allowances that nobody counts. */
   private @Nullable CostChecks costs;
@@ -227,7 +231,19 @@ public final class CompactionWorkload implements Workload {
     }
   }
 
+  /** Only runs that have other groups get this one, so the rest need no coordinators. */
+  private void maybeStartMember() {
+    if (!hasMember
+        && !topic.isShared()
+        && cluster.image().topic(TopicNames.GROUPS) != null
+        && Features.isUsed(Feature.MISSED_DELETES, cluster.image())) {
+      hasMember = true;
+      new TableMember(topic.newCaller(), tables).start();
+    }
+  }
+
   private void operate(Table table) {
+    maybeStartMember();
     boolean isOn = TopicCompaction.isOn(topic.image().config());
     if (topic.allows(Trait.COMPACTION) && random.chance(isOn ? 0.08 : 0.4)) {
       Topic.Builder wanted = Topic.newBuilder().setTopic(topic.name());

@@ -9,6 +9,7 @@ import dev.almadia.v1.ConsumeCredit;
 import dev.almadia.v1.ConsumeLeave;
 import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.ConsumePause;
+import dev.almadia.v1.ConsumeRecords;
 import dev.almadia.v1.ConsumeRequest;
 import dev.almadia.v1.ConsumeResponse;
 import dev.almadia.v1.ConsumeResume;
@@ -79,6 +80,17 @@ public final class ConsumeCall implements ClientResponseObserver<ConsumeRequest,
 
   public void commit(ConsumeCommit commit) {
     send(ConsumeRequest.newBuilder().setCommit(commit));
+  }
+
+  /** Commits all records of a message, and grants their bytes again. */
+  public void finish(ConsumeRecords records) {
+    ConsumeCommit.Builder commit = ConsumeCommit.newBuilder();
+    commit
+        .addOffsetsBuilder()
+        .setPartitionSessionId(records.getPartitionSessionId())
+        .setNextOffset(records.getNextOffset());
+    commit(commit.build());
+    grant(ConsumeCredit.newBuilder().setBytes(records.getChargedBytes()));
   }
 
   public void letGo(long partitionSessionId) {

@@ -107,6 +107,8 @@ public final class FilterProbe implements ConsumeCall.Listener {
             .setInitialPosition(Position.newBuilder().setEarliest(Earliest.getDefaultInstance()))
             .setFilter(Filter.newBuilder().setKeyPrefix(ByteString.copyFromUtf8(WANTED)))
             .setProgressIntervalMs(1_000)
+            // A paced member's first message would end at the wanted record.
+            .setPartitionCreditBytes(1 << 20)
             .build());
     opened.grant(ConsumeCredit.newBuilder().setRecords(10));
     var unused = caller.process().afterMillis(PATIENCE_MILLIS, this::leave);

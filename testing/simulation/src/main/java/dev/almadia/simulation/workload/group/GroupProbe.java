@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.group;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.simulation.workload.CallError;
 import dev.almadia.simulation.workload.Caller;
+import dev.almadia.v1.ConsumeCredit;
 import dev.almadia.v1.ConsumeOpen;
 import dev.almadia.v1.ConsumeResponse;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
+import dev.almadia.v1.ProduceRequest;
+import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -17,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks consumer groups on a healed cluster: one member gets all partitions, two share them, a
- * handover loses nothing, and a leaving member hands over immediately. A failed step ends the
+ * handover loses nothing, and a leaving member hands over immediately. Meanwhile the members work
+ * through a backlog, which must not delay a handover or count as a stall. A failed step ends the
  * probe.
  */
 public final class GroupProbe {
@@ -30,6 +37,12 @@ public final class GroupProbe {
   private static final long SETTLED_MILLIS_MAX = 15_000;
 
   private static final long LOOK_MILLIS = 50;
+
+  /** All of the backlog takes longer than a change of members may. */
+  private static final int BACKLOG_RECORDS = 200;
+
+  private static final long RECORD_MILLIS = 100;
+  private static final long STALL_LIMIT_MILLIS = 10_000;
 
   private final Caller caller;
   private final List<Integer> brokers;
@@ -65,8 +78,25 @@ public final class GroupProbe {
         TopicServiceGrpc::newStub,
         (stub, out) ->
             stub.createTopic(CreateTopicRequest.newBuilder().setTopic(wanted).build(), out),
-        response -> joinOne(),
+        response -> writeBacklog(),
         problem -> done = true);
+  }
+
+  private void writeBacklog() {
+    ProduceRequest.Builder request = ProduceRequest.newBuilder().setTopic(TOPIC);
+    for (int number = 0; number < BACKLOG_RECORDS; number++) {
+      request
+          .getBatchBuilder()
+          .getRecordsBuilder()
+          .addRecordsBuilder()
+          .setKey(ByteString.copyFromUtf8("k" + number));
+    }
+    caller.call(
+        ProducerServiceGrpc.getProduceMethod(),
+        request.build(),
+        new Caller.Ask("Produce", broker(), DEADLINE_MILLIS, false),
+        response -> joinOne(),
+        problem -> joinOne());
   }
 
   private void joinOne() {
@@ -113,10 +143,11 @@ public final class GroupProbe {
     }
   }
 
-  /** A member that lets everything go at once. */
+  /** A member that answers its messages one after the other. */
   private final class Member implements ConsumeCall.Listener {
     private final ConsumeCall call = new ConsumeCall(caller, broker(), 0, this);
     private final SortedSet<Long> sessions = new TreeSet<>();
+    private final Deque<ConsumeResponse> unanswered = new ArrayDeque<>();
     private boolean isOver;
 
     private Member(String id) {
@@ -126,7 +157,9 @@ public final class GroupProbe {
               .setMemberId(id)
               .addTopics(TOPIC)
               .setProgressIntervalMs(1_000)
+              .setStallLimitMs(STALL_LIMIT_MILLIS)
               .build());
+      call.grant(ConsumeCredit.newBuilder().setBytes(1 << 20));
     }
 
     private boolean has(int count) {
@@ -137,8 +170,11 @@ public final class GroupProbe {
     public void received(ConsumeResponse message, String where) {
       if (message.hasAssigned()) {
         sessions.add(message.getAssigned().getPartitionSessionId());
-      } else if (message.hasRevoking()) {
-        call.letGo(message.getRevoking().getPartitionSessionId());
+      } else if (message.hasRecords() || message.hasRevoking()) {
+        unanswered.add(message);
+        if (unanswered.size() == 1) {
+          work();
+        }
       } else if (message.hasRevoked()) {
         sessions.remove(message.getRevoked().getPartitionSessionId());
         if (message.getRevoked().getLost()) {
@@ -150,9 +186,34 @@ public final class GroupProbe {
       }
     }
 
+    private void work() {
+      long millis = RECORD_MILLIS * unanswered.element().getRecords().getChargedRecords();
+      var unused = caller.process().afterMillis(millis, this::answer);
+    }
+
+    private void answer() {
+      ConsumeResponse message = unanswered.remove();
+      if (message.hasRevoking()) {
+        call.letGo(message.getRevoking().getPartitionSessionId());
+      } else {
+        call.finish(message.getRecords());
+      }
+      if (!unanswered.isEmpty()) {
+        work();
+      }
+    }
+
     @Override
     public void ended(@Nullable CallError problem) {
       isOver = true;
+      if (problem != null
+          && problem.is("MEMBER_FENCED")
+          && "stalled".equals(problem.metadata().get("cause"))) {
+        caller
+            .world()
+            .responseChecks()
+            .broken("G8", "a steady member is not stalled", problem.toString());
+      }
     }
   }
 }

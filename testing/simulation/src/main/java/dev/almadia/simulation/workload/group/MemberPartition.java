@@ -150,7 +150,10 @@ final class MemberPartition {
 
   /** Records were removed before the member got them. */
   void lost(ConsumeDataLoss message, String where) {
-    if (message.getFromOffset() != nextOffset || message.getToOffset() <= nextOffset) {
+    // Missed tombstones skip no offsets.
+    int expectedSign = message.getDeletesMissed() ? 0 : 1;
+    if (message.getFromOffset() != nextOffset
+        || Long.signum(message.getToOffset() - nextOffset) != expectedSign) {
       wrong("a loss begins where the reader stands", where + ": " + message);
     }
     lostRecords += message.getToOffset() - message.getFromOffset();

@@ -196,10 +196,12 @@ final class PipelineClient {
             unprocessed.computeIfPresent(
                 message.getDataLoss().getPartitionSessionId(),
                 (session, step) ->
-                    new Step(
-                        step.source(),
-                        message.getDataLoss().getToOffset(),
-                        message.getDataLoss().getToOffset()));
+                    message.getDataLoss().getDeletesMissed()
+                        ? step
+                        : new Step(
+                            step.source(),
+                            message.getDataLoss().getToOffset(),
+                            message.getDataLoss().getToOffset()));
         case COMMITTED -> answered(message.getCommitted(), where);
         case REVOKING ->
             caller.later(
