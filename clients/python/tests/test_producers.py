@@ -167,6 +167,7 @@ def test_each_record_gets_its_own_place_from_mixed_results():
     batch.results = [pb.PartitionResult(partition=1, first_offset=5, record_indexes=[0, 3], outcome=records.WRITE_OUTCOME_APPLIED),
                      pb.PartitionResult(partition=1, record_indexes=[1, 2], record_offsets=[2, -1],
                                         outcome=records.WRITE_OUTCOME_DUPLICATE)]
+    batch.numbers = list(range(4))
     batch.done.set_result(None)
     places = [almadia.Delivery(batch, index).result() for index in range(4)]
     assert [(*place, place.is_duplicate) for place in places] == [(1, 5, False), (1, 2, True), (1, -1, True), (1, 6, False)]

@@ -146,7 +146,8 @@ def test_a_worker_reports_losses_and_the_open_limit(client, caplog):
     client.call("TopicService/TrimPartition", topics.TrimPartitionRequest(topic="t", before_offset=5), topics.TrimPartitionResponse)
     for _ in range(2):
         client.producer().send("t", "").result()
-    client.worker("g", "t", lambda job: job.release(delay=3600), idle_timeout=0).run()
+    assert client.queue("g", "t").receive()
+    client.worker("g", "t", print, idle_timeout=0).run()
     assert "has lost 5 records of t/0" in caplog.text and caplog.text.count("(OPEN_LIMIT): ") == 1
 
 
@@ -182,7 +183,7 @@ def test_closing_finishes_the_tasks_and_cancelling_gives_their_jobs_back(client,
         async def handle(job):
             begun.put_nowait(job)
             await may_end.wait()
-            await (await producer.send("out", job.value))
+            await producer.send("out", job.value)
 
         running = asyncio.create_task(other.worker("g", "t", handle, concurrency=2).run())
         for _ in range(2):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs each code block of the README as it is written, and checks what its comments promise."""
 
+import ast
 import asyncio
 import contextlib
 import http.client
@@ -82,6 +83,18 @@ def test_a_delivery_names_the_place_of_its_record(code, client):
     names = run(code, producer=client.producer())
     [record] = client.reader("orders", until_end=True)
     assert (record.partition, record.offset, record.headers) == (names["partition"], names["offset"], [("trace", b"1")])
+
+
+@block("send_buffered")
+def test_awaited_and_buffered_records_are_stored(code, client, almadia_broker):
+    async def send():
+        async with almadia.aio.Client(almadia_broker.server) as names["client"]:
+            await eval(compile(code, str(README), "exec", ast.PyCF_ALLOW_TOP_LEVEL_AWAIT), names)
+            assert (names["stored"].offset, values(client, "orders")) == (0, [b"paid", b"a", b"b"])
+
+    client.create_topic("orders")
+    names = {"lines": "ab"}
+    asyncio.run(send())
 
 
 @block("record_id=")
