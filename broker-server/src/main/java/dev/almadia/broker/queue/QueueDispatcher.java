@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * one new record wakes one call. A partition without work is watched by one long poll, which leases
  * nothing.
  *
- * <p>Last deliveries are counted apart, because a busy worker cannot take them. The first partition
+ * <p>Isolated jobs are counted apart, because a busy worker cannot take them. The first partition
  * that has some gets the idle workers, and the busy one that its lane has chosen to drain. All
  * brokers pick the same partition, so one worker drains at a time.
  */
@@ -42,7 +42,7 @@ final class QueueDispatcher {
   private static final CallLaneResponse NO_WORK = CallLaneResponse.getDefaultInstance();
   private static final int WATCH_MS = 10_000;
 
-  /** A watch beside last deliveries ends sooner, because the draining worker may have to change. */
+  /** A watch beside isolated jobs ends sooner, because the draining worker may have to change. */
   private static final int WATCH_PAST_LAST_MS = 1_000;
 
   /** A partition is left alone for so long after a failure. */
@@ -70,7 +70,7 @@ final class QueueDispatcher {
    */
   private final Map<Integer, Integer> ready = new LinkedHashMap<>();
 
-  /** The newest estimates of the partitions in which last deliveries wait. */
+  /** The newest estimates of the partitions in which isolated jobs wait. */
   private final NavigableMap<Integer, CallLaneResponse> withLast = new TreeMap<>();
 
   private final Set<Integer> watched = new HashSet<>();
@@ -193,7 +193,7 @@ final class QueueDispatcher {
     effects.forEach(Runnable::run);
   }
 
-  /** Whether a call would get a last delivery from a lane, or the request to drain for one. */
+  /** Whether a call would get an isolated job from a lane, or the request to drain for one. */
   static boolean isDrawn(ReceiveRequest request, CallLaneResponse lane) {
     return lane.getLastDeliveries() > 0
         && (!request.getBusy()
@@ -201,7 +201,7 @@ final class QueueDispatcher {
             || lane.getDrainingWorker().equals(request.getWorker()));
   }
 
-  /** Last deliveries come first. Otherwise the partitions take turns. */
+  /** Isolated jobs come first. Otherwise the partitions take turns. */
   private int nextFor(Waiter waiter) {
     int records = waiter.request.getMaxRecords();
     int first = firstFor(waiter, withLast.keySet());

@@ -150,7 +150,7 @@ final class QueueLane {
   private final List<Served> served = new ArrayList<>();
   private final Set<CompletableFuture<Ok>> watchers = new LinkedHashSet<>();
 
-  /** Watchers that know of waiting last deliveries. They would spin if these woke them. */
+  /** Watchers that know of waiting isolated jobs. They would spin if these woke them. */
   private final Set<CompletableFuture<Ok>> watchersPastLast = new LinkedHashSet<>();
 
   /** Null before the first step, and after one whose entry failed. */

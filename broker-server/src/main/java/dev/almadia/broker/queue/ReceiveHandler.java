@@ -309,7 +309,7 @@ final class ReceiveHandler {
         why = told.getEmptyReasonValue() > why.getEmptyReasonValue() ? told : why;
         CallLaneResponse lane =
             report.isRefused() ? CallLaneResponse.getDefaultInstance() : report.value();
-        // Only the first partition with last deliveries lets a busy worker drain.
+        // Only the first partition with isolated jobs lets a busy worker drain.
         if (QueueDispatcher.isDrawn(limits, lane) && !(limits.getBusy() && hasSeenLast)) {
           found.addFirst(asked.get(i));
         } else if (lane.getAvailable() > lane.getLastDeliveries()) {
