@@ -76,7 +76,6 @@ public final class Driver {
     var consumer =
         CLIENT.consumer(
             ConsumerOptions.of(group, topic), r -> System.out.println(r.partition() + " " + r.offset() + " " + r.valueText()));
-    Runtime.getRuntime().addShutdownHook(new Thread(consumer::close));
     consumer.ended().join();
   }
 
@@ -104,7 +103,6 @@ public final class Driver {
 
   private static void work(String source, String target) {
     var worker = CLIENT.worker(WorkerOptions.of(target, source).withThreads(4), job -> handle(job, target));
-    Runtime.getRuntime().addShutdownHook(new Thread(worker::close));
     worker.ended().join();
   }
 

@@ -184,7 +184,6 @@ public final class JobsDriver {
         print("end", job.valueText());
       }
     });
-    Runtime.getRuntime().addShutdownHook(new Thread(worker::close));
     worker.ended().join();
   }
 

@@ -105,6 +105,7 @@ public final class MembersDriver {
         case "member_id" -> options.withMemberId(value);
         case "latest" -> options.withInitialPosition(Position.newBuilder().setLatest(Latest.getDefaultInstance()).build());
         case "manual" -> options.withManualCommits().withOnRevoke(this::revoke);
+        case "never_commits" -> options.withManualCommits();
         case "at_most_once" -> options.withAtMostOnce();
         case "resume_window" -> options.withResumeWindow(Duration.ofSeconds(Long.parseLong(value)));
         case "revoke_timeout" -> options.withRevokeTimeout(Duration.ofSeconds(Long.parseLong(value)));
@@ -140,13 +141,6 @@ public final class MembersDriver {
     private boolean supervise(GroupConsumer consumer) {
       sleep(POLL.toMillis());
       consumer.ended().getNow(null);
-      if (!given.containsKey("stays_stopped") && !hasQuit && !consumer.stoppedPartitions().isEmpty()) {
-        try {
-          consumer.resume(consumer.stoppedPartitions());
-        } catch (IllegalArgumentException e) {
-          // The partition has moved meanwhile, and its next member tries the record again.
-        }
-      }
       return !isStopped;
     }
 
@@ -189,11 +183,7 @@ public final class MembersDriver {
 
     private void seek(ConsumedRecord record, long offset) {
       TopicPartition source = TopicPartition.newBuilder().setTopic(record.topic()).setPartition(record.partition()).build();
-      try {
-        opened.join().seek(source, Position.newBuilder().setOffset(offset).build());
-      } catch (IllegalArgumentException e) {
-        // The partition is lost, so its next member starts at the committed offset.
-      }
+      opened.join().seek(source, Position.newBuilder().setOffset(offset).build());
     }
 
     /** Returns whether the rest of a poll is still wanted. */
@@ -213,6 +203,11 @@ public final class MembersDriver {
           return false;
         }
         case "fail" -> throw new Failure();
+        case "broken" -> {
+          if (!isReleased) {
+            throw new Failure();
+          }
+        }
         case "quit" -> {
           hasQuit = true;
           throw new Failure();
@@ -236,6 +231,7 @@ public final class MembersDriver {
           System.out.println(name + " paused");
         }
         case "resume" -> opened.join().resume(opened.join().assignment());
+        case "list" -> opened.join().stoppedPartitions().forEach(each -> System.out.println(name + " stopped " + each.getTopic() + " " + each.getPartition()));
         default -> {
           isStopped |= verb.equals("stop");
           isReleased = true;

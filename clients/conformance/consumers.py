@@ -26,7 +26,7 @@ from routes import ROUTES, open_route
 
 STYLES = [f"{client}-{way}" for client in ("java", "python", "asyncio", "node") for way in ("loop", "handler")] + ["go"]
 SCENARIOS = [*Contract.SCENARIOS, *(name for names in FAULTS.values() for name in names), "stranger"]
-QUICK = ["exception", "close", "seek", "rewind", "revocation", "at_most_once", "exactly_once", "reconnect", "mixed"]
+QUICK = ["exception", "stopped", "close", "seek", "rewind", "revocation", "at_most_once", "exactly_once", "reconnect", "mixed"]
 SCENARIOS_AT_ONCE = 16
 SUMMARY_LINE_CHARACTERS = 300
 

@@ -12,10 +12,11 @@ NEVER_SECONDS = 600
 
 
 class Contract(Group):
-    SCENARIOS = ["processed", "exception", "stopped", "close", "seek", "rewind", "pause", "handover", "revocation", "slow", "overdue",
-                 "concurrency", "latest", "pattern", "stable_id", "idle", "backlog", "balance", "at_most_once", "exactly_once"]
+    SCENARIOS = ["processed", "exception", "stopped", "close", "seek", "rewind", "pause", "handover", "revocation", "uncommitted", "slow",
+                 "stalled", "overdue", "concurrency", "latest", "pattern", "stable_id", "idle", "backlog", "balance", "at_most_once",
+                 "exactly_once"]
     # The styles of the scenarios that not every client has. The Go example runs only those that name it.
-    STYLES = {"processed": ("-", "go"), "stopped": ("java-handler",), "concurrency": ("-handler",),
+    STYLES = {"processed": ("-", "go"), "stopped": ("-handler",), "stalled": ("-handler",), "concurrency": ("-handler",),
               "idle": ("python", "asyncio", "node"), "at_most_once": ("java",), "exactly_once": ("-loop",), "handover": ("-", "go"),
               "silence": ("-", "go"), "restart": ("-", "go"), "producer": ("-loop",), "leaderless": ("-loop",)}
 
@@ -56,16 +57,21 @@ class Contract(Group):
         same(member.offsets(), list(range(662)), "processed")
 
     def stopped(self) -> None:
-        """A partition that an exception has stopped shows in the group and in the log, and the other partition goes on."""
+        """A handler gets its failed record again until it succeeds. Meanwhile the member shows that, and its other partition goes on."""
         self.topic(partitions=2)
-        self.put(["ok", "fail", "ok"])
-        member = self.join(stays_stopped=1)
+        failing = self.put(["ok", "broken", "ok"])[1]
+        member = self.join()
         self.wait("the member is stalled", lambda: "MEMBER_STATE_STALLED" in self.member_states())
         other = self.put(["ok"], partition=1)
         self.wait("the other partition goes on", lambda: other[0] in member.places())
+        self.wait("the record has come again", lambda: member.places("begin").count(failing) > 2)
+        self.wait("the member lists a stopped partition", lambda: member.said("stopped") or member.tell("list"))
+        same(member.said("stopped")[0], [self.name, "0"], "stopped")
         demand(self.name in self.driver.program.err.read_text(), "the log does not name the stopped partition")
-        self.stop(member)
-        same(self.committed(), {(self.name, 0): 1, (self.name, 1): 1}, "committed")
+        member.tell("release")
+        self.wait("the member is well again", lambda: self.member_states() == ["MEMBER_STATE_CONNECTED"])
+        self.end()
+        self.demand_each_once()
 
     def close(self) -> None:
         """A commit in the revocation callback of a close does not count the record at which the program has failed."""
@@ -133,6 +139,18 @@ class Contract(Group):
         self.share(manual=1, revoke_timeout=NEVER_SECONDS)
         self.wait_committed()
 
+    def uncommitted(self) -> None:
+        """With manual commits and no callback, a member hands a partition over at once. The next owner repeats its records."""
+        self.topic(partitions=2)
+        for partition in 0, 1:
+            self.put(["ok"] * 5, partition)
+        first = self.join(never_commits=1, revoke_timeout=NEVER_SECONDS)
+        self.wait("the first member has done all", lambda: len(first.places()) == 10)
+        second = self.join()
+        self.wait("the second member has repeated a partition", lambda: second.offsets() == list(range(5)))
+        self.stop(first)
+        self.end()
+
     def at_most_once(self) -> None:
         """A join loses nothing. Commits run ahead of the work here, so only the count at the end tells."""
         self.unread = {(self.name, partition, offset) for partition in (0, 1) for offset in range(101)}
@@ -147,6 +165,15 @@ class Contract(Group):
         same(member.said("revoke"), [], "revoked")
         self.end()
         same(member.offsets("begin"), [0, 1, 2], "delivered")
+
+    def stalled(self) -> None:
+        """A partition that hangs for a minute shows in the group, although the member's other partition is busy."""
+        self.topic(partitions=2)
+        self.put(["hold"])
+        member = self.join()
+        self.wait("the member is stalled", lambda: self.put(["ok"], partition=1) and "MEMBER_STATE_STALLED" in self.member_states())
+        member.tell("release")
+        self.end()
 
     def overdue(self) -> None:
         """After the revoke timeout, the partition moves with the record that its member still holds."""

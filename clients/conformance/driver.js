@@ -25,10 +25,8 @@ const VERBS = {
     for (let first = 0; first === 0 || !existsSync(stopFile); first += 300) {
       const numbers = Array.from({ length: 300 }, (_, at) => first + at);
       const sent = numbers.map((n) => producer.send(topic, `${name}-${n}`, [{ key: `k${n % 50}` }, { partition: 2 }, {}][n % 3]));
-      for (const [at, delivery] of (await Promise.all(sent)).entries()) {
-        const { partition, offset } = await delivery.result();
+      for (const [at, { partition, offset }] of (await Promise.all(sent)).entries())
         console.log(`${partition} ${offset} ${name}-${first + at}`);
-      }
       await sleep(200);
     }
   },
@@ -82,13 +80,12 @@ const VERBS = {
     console.log('listed', (await client.listTopics()).filter((each) => each.topic === topic).length);
     const producer = client.producer();
     for (const [at, value] of ['old', 'größe', 'gone', null, ''].entries()) await producer.send(topic, value, { key: 'aabb'.charAt(at) });
-    await producer.flush();
     for (const key of ['a', 'b', '']) {
       const record = await client.getLatest(topic, key);
       console.log('latest', record ? `[${record.value}]` : 'none');
     }
     await client.createTopic(topic).catch(report);
-    await (await producer.send(topic, 'no key')).result().catch(report);
+    await producer.send(topic, 'no key').catch(report);
     await client.deleteTopic(topic);
     await client.getTopic(topic).catch(report);
   },

@@ -17,8 +17,8 @@ client = almadia.aio.Client()
 async def produce(topic: str, name: str, stop_file: str) -> None:
     async with client.producer(compression="gzip") as producer:
         for first in itertools.count(0, 300):
-            sent = [await producer.send(topic, f"{name}-{n}", key=f"k{n % 50}" if n % 3 == 0 else None, partition=2 if n % 3 == 1 else None)
-                    for n in range(first, first + 300)]
+            sent = [await producer.send_buffered(topic, f"{name}-{n}", key=f"k{n % 50}" if n % 3 == 0 else None,
+                                                 partition=2 if n % 3 == 1 else None) for n in range(first, first + 300)]
             for n, delivery in enumerate(sent, first):
                 print(*await delivery, f"{name}-{n}")
             if pathlib.Path(stop_file).exists():
@@ -92,7 +92,7 @@ async def basics(topic: str) -> None:
         record = await client.get_latest(topic, key)
         print("latest", f"[{(record.value or b'').decode()}]" if record else "none")
     await report(client.create_topic(topic))
-    await report(await client.producer().send(topic, "no key"))
+    await report(client.producer().send(topic, "no key"))
     await report(client.delete_topic(topic))
     await report(client.get_topic(topic))
 

@@ -5,6 +5,7 @@
 A client takes part through its jobs driver, which gets the broker in ALMADIA_SERVER. It prints whole lines, unbuffered, and leaves the
 client's warnings on standard error. FAILURE stands for "REASON OUTCOME" of an AlmadiaError, from `send` itself or from its result.
 `almadia queues work` is the client "command", with job.sh as its handler. All topics exist.
+To send without waiting, asyncio and Node use `send_buffered`, or several calls of `send` at once.
 The client's timeout is the default, or the seconds in the variable JOBS_TIMEOUT.
 
 send PREFIX PART...    does these parts in turn, each with a new producer. The topics are PREFIX-ids, PREFIX-plain, and so on.
@@ -18,8 +19,8 @@ send PREFIX PART...    does these parts in turn, each with a new producer. The t
             key), good-2, large (its value is 200,000 x), good-3. Prints "bad NAME stored" or "bad NAME FAILURE" for each, in order.
   recreate  Sends before to -again and waits. Deletes the topic, and creates it with one partition. Sends after with the same producer,
             and prints "recreate stored" or "recreate FAILURE".
-  shared    With a new client, four threads or tasks each call client.send for 25 of the values 0 to 99, to -shared. Closes that client
-            without waiting for a result.
+  shared    With a new client, four threads or tasks each send 25 of the values 0 to 99 to -shared, through the client and without
+            waiting. Closes that client.
   exit      With a new client, sends the values 0 to 99 to -exit, and with a second producer unseen, without a key, to -compact. The
             program then ends normally, and has not flushed, closed or looked at a result. This part comes alone.
 
@@ -70,7 +71,7 @@ from languages import class_path, node_environment, package_environment, run  # 
 
 CLIENTS = ["java", "python", "asyncio", "node", "command"]
 SENDS = ["ids", "delay", "bad", "recreate", "shared", "exit"]
-SCENARIOS = [*SENDS, "failures", "crash", "deaf", "batches", "manual", "outage"]
+SCENARIOS = [*SENDS, "failures", "crash", "final", "deaf", "batches", "manual", "outage"]
 HOUR_MS = 3_600_000
 # The client's timeout in the outage, which lasts longer.
 TIMEOUT_SECONDS = 2
@@ -143,7 +144,7 @@ class Jobs:
         demand(code in codes, f"{program.name} ended with {code}:\n{program.tail()}")
 
     def stop(self, program: Program, *other_codes: int) -> None:
-        """The limit is far above the stop timeouts here, and below the default one."""
+        """The limit is far above the stop timeouts here, and does not exceed the default one."""
         program.process.terminate()
         self.ends(program, 0, 128 + signal.SIGTERM, *other_codes, seconds=20)
 
@@ -233,8 +234,8 @@ class Jobs:
         same(sorted(map(int, self.values("shared"))), list(range(100)), "stored")
 
     def exit(self) -> None:
-        """It has a process of its own, whose log names no other failure. The exit code may show the loss too."""
-        self.ends(sender := self.start("send", self.client, "exit"), 0, 1)
+        """It has a process of its own, whose log names no other failure. The exit code shows the loss too, except in Java."""
+        self.ends(sender := self.start("send", self.client, "exit"), 0 if self.client == "java" else 1)
         same(list(map(int, self.values("exit"))), list(range(100)), "stored")
         demand("KEY_REQUIRED" in log_of(sender), f"a record was lost in silence:\n{sender.tail()}")
 
@@ -261,10 +262,9 @@ class Jobs:
         demand("inner" in log_of(worker), "the log lacks the cause")
 
     def crash(self) -> None:
-        """Three jobs have failed before, so their next delivery is the last. One of them crashes its worker."""
+        """The leases of three jobs expire, so each has its last delivery alone. One of them crashes its worker."""
         group = self.queue("crash", "slow-0", "crash", "slow-1", lease_ms=2000)
-        failed = [{"lease": job["lease"], "action": "SETTLE_ACTION_RELEASE", "delayMs": 0} for job in self.receive(group, 3)]
-        self.api.call("QueueService/Settle", group=group, topic=group, settlements=failed)
+        same(len(self.receive(group, 3)), 3, "leased")
         self.put(group, ["slow-2", "slow-3"])
         for code in self.crash_code, 0:
             self.ends(worker := self.start("work", group, "concurrency=8", "until_empty=1"), code)
@@ -276,6 +276,14 @@ class Jobs:
                 else:
                     del running[value]
         same(list(self.dead_letters(group)), ["crash"], "dead letters")
+
+    def final(self) -> None:
+        """A job that has only thrown has crashed nobody, so its last delivery does not wait for the worker's other jobs."""
+        worker = self.start("work", self.queue("final", "hang", "fail"), "concurrency=4", "stop_timeout=1")
+        self.wait(worker, "the last delivery has ended", lambda: words(worker, "end").count(["fail"]) == 2)
+        begun = sorted(each[:3] for each in words(worker, "begin"))
+        same(begun, [["fail", "1", "-"], ["fail", "2", "last"], ["hang", "1", "-"]], "begun")
+        self.stop(worker)
 
     def deaf(self) -> None:
         """A worker that has lost all slots to handlers ends, so that a supervisor restarts it."""
@@ -342,7 +350,7 @@ class Jobs:
 class CommandJobs(Jobs):
     """`almadia queues work`. It kills a handler that ignores its cancellation, so it loses no slot."""
 
-    scenarios = ["failures", "crash", "outage"]
+    scenarios = ["failures", "crash", "final", "outage"]
     crash_code = -signal.SIGKILL
     FLAGS = {"concurrency": "--parallel={}", "job_timeout": "--job-timeout={}s", "stop_timeout": "--grace={}s",
              "until_empty": "--until-empty"}

@@ -17,14 +17,12 @@ function known(error) {
   throw error;
 }
 
-/** @param {Promise<import('almadia').Delivery>} sent */
+/** @param {Promise<unknown>} sent */
 function resultOf(sent) {
-  return sent
-    .then((delivery) => delivery.result())
-    .then(
-      () => 'stored',
-      (error) => `${known(error).reason} ${error.outcome}`,
-    );
+  return sent.then(
+    () => 'stored',
+    (error) => `${known(error).reason} ${error.outcome}`,
+  );
 }
 
 /** @type {Record<string, (prefix: string) => Promise<void>>} */
@@ -32,7 +30,7 @@ const PARTS = {
   async ids(prefix) {
     for (const values of ['abacb', 'ad']) {
       const producer = client.producer();
-      const sent = [...values].map((value) => producer.send(`${prefix}-ids`, value, value === 'c' ? {} : { recordId: value }));
+      const sent = [...values].map((value) => producer.sendBuffered(`${prefix}-ids`, value, value === 'c' ? {} : { recordId: value }));
       for (const [at, delivery] of (await Promise.all(sent)).entries()) {
         const { partition, offset, isDuplicate } = await delivery.result();
         console.log(`ids ${values[at]} ${partition} ${offset} ${isDuplicate ? 'duplicate' : 'new'}`);
@@ -41,7 +39,7 @@ const PARTS = {
     for await (const { value, recordId } of await client.reader(`${prefix}-ids`, { untilEnd: true }))
       console.log(`read ${value} ${recordId ?? '-'}`);
     const producer = client.producer();
-    for (const value of 'xy') await producer.send(`${prefix}-plain`, value, { recordId: value });
+    for (const value of 'xy') await producer.sendBuffered(`${prefix}-plain`, value, { recordId: value });
     await producer.flush();
   },
 
@@ -71,7 +69,7 @@ const PARTS = {
 
   async recreate(prefix) {
     const [producer, topic] = [client.producer(), `${prefix}-again`];
-    await (await producer.send(topic, 'before')).result();
+    await producer.send(topic, 'before');
     await client.deleteTopic(topic);
     await client.createTopic(topic);
     console.log(`recreate ${await resultOf(producer.send(topic, 'after'))}`);
@@ -81,7 +79,7 @@ const PARTS = {
     const other = connect();
     await Promise.all(
       range(4).map(async (task) => {
-        for (const at of range(25)) await other.send(`${prefix}-shared`, String(25 * task + at));
+        for (const at of range(25)) await other.sendBuffered(`${prefix}-shared`, String(25 * task + at));
       }),
     );
     await other.close();
@@ -90,8 +88,8 @@ const PARTS = {
   async exit(prefix) {
     const other = connect();
     const producer = other.producer();
-    for (const number of range(100)) await producer.send(`${prefix}-exit`, String(number));
-    await other.producer().send(`${prefix}-compact`, 'unseen');
+    for (const number of range(100)) await producer.sendBuffered(`${prefix}-exit`, String(number));
+    await other.producer().sendBuffered(`${prefix}-compact`, 'unseen');
   },
 };
 
@@ -117,14 +115,7 @@ const VERBS = {
     const [producer, start] = [client.producer(), performance.now()];
     const report = (/** @type {unknown} */ error) =>
       console.log(`deadline ${known(error).outcome} ${Math.round(performance.now() - start)}`);
-    await Promise.all(
-      range(10).map((number) =>
-        producer
-          .send(topic, String(number))
-          .then((delivery) => delivery.result())
-          .catch(report),
-      ),
-    );
+    await Promise.all(range(10).map((number) => producer.send(topic, String(number)).catch(report)));
   },
 
   async work(group, ...words) {

@@ -21,18 +21,9 @@ def say(*words: object) -> None:
     print(*(word.decode() if isinstance(word, bytes) else word for word in words))
 
 
-async def attempt(send: Awaitable[almadia.Delivery]) -> almadia.Delivery | almadia.AlmadiaError:
+async def outcome(send: Awaitable[object]) -> str:
     try:
-        return await send
-    except almadia.AlmadiaError as error:
-        return error
-
-
-async def outcome(sent: almadia.Delivery | almadia.AlmadiaError) -> str:
-    try:
-        if isinstance(sent, almadia.AlmadiaError):
-            raise sent
-        await sent
+        await send
         return "stored"
     except almadia.AlmadiaError as error:
         return f"{error.reason} {error.outcome}"
@@ -41,7 +32,7 @@ async def outcome(sent: almadia.Delivery | almadia.AlmadiaError) -> str:
 async def send_ids(prefix: str) -> None:
     for values in "abacb", "ad":
         async with client.producer() as producer:
-            sent = [await producer.send(f"{prefix}-ids", value, record_id=None if value == "c" else value) for value in values]
+            sent = [await producer.send_buffered(f"{prefix}-ids", value, record_id=None if value == "c" else value) for value in values]
         for value, delivery in zip(values, sent):
             stored = await delivery
             say("ids", value, *stored, "duplicate" if stored.is_duplicate else "new")
@@ -49,7 +40,7 @@ async def send_ids(prefix: str) -> None:
         say("read", record.value, record.record_id or "-")
     async with client.producer() as producer:
         for value in "xy":
-            await producer.send(f"{prefix}-plain", value, record_id=value)
+            await producer.send_buffered(f"{prefix}-plain", value, record_id=value)
 
 
 async def send_delay(prefix: str) -> None:
@@ -59,31 +50,30 @@ async def send_delay(prefix: str) -> None:
         ("unheard", "plain", {"delay": 600}), ("seconds", "later", {"headers": {"almadia-deliver-at": "1700000000"}})]
     async with client.producer() as producer:
         for value, topic, options in sends:
-            say("delay", value, await outcome(await attempt(producer.send(f"{prefix}-{topic}", value, **options))))
+            say("delay", value, await outcome(producer.send(f"{prefix}-{topic}", value, **options)))
 
 
 async def send_bad(prefix: str) -> None:
     names = "good-0", "long-id", "good-1", "no-key", "good-2", "large", "good-3"
     async with client.producer() as producer:
-        sent = [await attempt(producer.send(f"{prefix}-compact", "x" * 200_000 if name == "large" else name,
-                                            key=None if name == "no-key" else "k", record_id="x" * 200 if name == "long-id" else None))
-                for name in names]
-        for name, each in zip(names, sent):
-            say("bad", name, await outcome(each))
+        sends = [producer.send(f"{prefix}-compact", "x" * 200_000 if name == "large" else name, key=None if name == "no-key" else "k",
+                               record_id="x" * 200 if name == "long-id" else None) for name in names]
+        for name, result in zip(names, await asyncio.gather(*map(outcome, sends))):
+            say("bad", name, result)
 
 
 async def send_recreate(prefix: str) -> None:
     async with client.producer() as producer:
-        await (await producer.send(topic := f"{prefix}-again", "before"))
+        await producer.send(topic := f"{prefix}-again", "before")
         await client.delete_topic(topic)
         await client.create_topic(topic)
-        say("recreate", await outcome(await attempt(producer.send(topic, "after"))))
+        say("recreate", await outcome(producer.send(topic, "after")))
 
 
 async def send_shared(prefix: str) -> None:
     async def part(first: int) -> None:
         for number in range(first, first + 25):
-            await other.send(f"{prefix}-shared", str(number))
+            await other.send_buffered(f"{prefix}-shared", str(number))
 
     async with almadia.aio.Client() as other:
         await asyncio.gather(*map(part, range(0, 100, 25)))
@@ -93,8 +83,8 @@ async def send_exit(prefix: str) -> None:
     other = almadia.aio.Client()
     producer = other.producer()
     for number in range(100):
-        await producer.send(f"{prefix}-exit", str(number))
-    await other.producer().send(f"{prefix}-compact", "unseen")
+        await producer.send_buffered(f"{prefix}-exit", str(number))
+    await other.producer().send_buffered(f"{prefix}-compact", "unseen")
 
 
 async def send(prefix: str, *parts: str) -> None:
@@ -104,7 +94,7 @@ async def send(prefix: str, *parts: str) -> None:
 
 async def deadline(topic: str) -> None:
     async def request() -> None:
-        say("deadline", (await outcome(await attempt(producer.send(topic, "x")))).split()[-1], round((time.monotonic() - start) * 1000))
+        say("deadline", (await outcome(producer.send(topic, "x"))).split()[-1], round((time.monotonic() - start) * 1000))
 
     producer, start = client.producer(), time.monotonic()
     await asyncio.gather(*(request() for _ in range(10)))

@@ -5,14 +5,15 @@ A driver hosts many members, each with a client of its own. It reads commands fr
 
 start NAME SERVERS GROUP TOPICS OPTION=VALUE...
                   TOPICS has commas, or is a pattern. With handler=N, a handler works on N partitions at a time; otherwise a loop reads.
-                  The other options are member_id, latest=1, manual=1 (commit only in the revocation callback), at_most_once=1,
-                  stays_stopped=1, output=TOPIC (exactly once), and in seconds: resume_window, revoke_timeout, session_timeout and idle.
+                  The other options are member_id, latest=1, manual=1 (commit only in the revocation callback), never_commits=1,
+                  at_most_once=1, output=TOPIC (exactly once), and in seconds: resume_window, revoke_timeout, session_timeout and idle.
 stop NAME         ends the member after its record, and closes it
 pause NAME        pauses all its partitions, and prints "NAME paused"
 resume NAME
-release NAME      ends its holds, and those to come
+release NAME      ends its holds and its failures at `broken`, and those to come
+list NAME         prints "NAME stopped TOPIC PARTITION" for each of its stopped partitions
 send NAME SERVERS TOPIC PARTITION COUNT PAUSE_MS
-                  sends the values from 0 on with one producer, and flushes
+                  queues the values from 0 on in one producer, and flushes
 
 A member prints "NAME begin TOPIC PARTITION OFFSET" for a record, acts on its value, and prints "NAME done TOPIC PARTITION OFFSET" once
 the record is finished. Exactly once, it sends "debit OFFSET" before it acts, and "credit OFFSET" after that. The values are:
@@ -20,8 +21,9 @@ the record is finished. Exactly once, it sends "debit OFFSET" before it acts, an
 ok                nothing
 slow-MS           takes so long
 hold              waits for `release` or `stop`
-fail              throws the first time. The program then does what is usual in its language: it seeks back (Java's poll), resumes the
-                  partition (Java's handler), enters the loop again (Python) or opens a new consumer (Node).
+fail              throws the first time. A handler gets the record again by itself. A loop does what is usual in its language: it seeks
+                  back (Java), enters the loop again (Python) or opens a new consumer (Node).
+broken            throws each time, until `release`
 quit              throws, and the program closes the consumer
 back-N            the first time, seeks to N records before this one, which stays unfinished
 rewind            seeks to this record, which stays unfinished, commits, and closes

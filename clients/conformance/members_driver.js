@@ -10,7 +10,7 @@ const TIMES = {
   session_timeout: 'sessionTimeoutMs',
   idle: 'idleTimeoutMs',
 };
-const FAILURE = new Error('the program opens a new consumer');
+const FAILURE = new Error('the record comes again');
 const QUIT = new Error('the program closes its consumer');
 
 class Member {
@@ -36,7 +36,7 @@ class Member {
         start: given.latest ? 'latest' : 'earliest',
         memberId: given.member_id,
         exactlyOnce: 'output' in given,
-        autoCommit: !given.manual,
+        autoCommit: !given.manual && !given.never_commits,
         onRevoke: async ({ topic, partition }) => {
           console.log(`${this.name} revoke ${topic} ${partition}`);
           if (given.manual) await this.consumer?.commit();
@@ -49,7 +49,7 @@ class Member {
         else for await (const record of consumer) await this.handle(consumer, record);
         return;
       } catch (error) {
-        if (error !== FAILURE) throw error;
+        if (error !== FAILURE || given.handler) throw error;
       }
     }
   }
@@ -69,8 +69,11 @@ class Member {
     if (this.given.output) await consumer.send(this.given.output, `debit ${record.offset}`);
     while (kind === 'hold' && !this.isReleased) await sleep(100);
     if (kind === 'slow') await sleep(Number(number));
-    if (kind === 'quit') throw QUIT;
-    if (kind === 'fail' && isNew) throw FAILURE;
+    if (kind === 'quit') {
+      consumer.stop();
+      throw QUIT;
+    }
+    if ((kind === 'fail' && isNew) || (kind === 'broken' && !this.isReleased)) throw FAILURE;
     console.log(`${this.name} done ${place}`);
     if (this.given.output) await consumer.send(this.given.output, `credit ${record.offset}`);
   }
@@ -81,6 +84,8 @@ class Member {
     this.isReleased ||= verb === 'stop' || verb === 'release';
     if (verb === 'stop' || verb === 'pause' || verb === 'resume') this.consumer?.[verb]();
     if (verb === 'pause') console.log(`${this.name} paused`);
+    if (verb === 'list')
+      for (const { topic, partition } of this.consumer?.stoppedPartitions() ?? []) console.log(`${this.name} stopped ${topic} ${partition}`);
   }
 }
 
@@ -88,7 +93,7 @@ class Member {
 async function send(client, [topic, partition, count, pauseMs]) {
   const producer = client.producer();
   for (let number = 0; number < Number(count); number++) {
-    await producer.send(topic, String(number), { partition: Number(partition) });
+    await producer.sendBuffered(topic, String(number), { partition: Number(partition) });
     await sleep(Number(pauseMs));
   }
   await producer.flush();

@@ -29,13 +29,15 @@ def say(*words: object) -> None:
 class Script:
     """A member's options, and what it has seen."""
 
+    consumer: Any
+
     def __init__(self, name: str, servers: str, group: str, topics: str, *settings: str) -> None:
         self.name, self.servers, self.group, self.topics = name, servers, group, topics.split(",")
         given = dict(each.split("=") for each in settings)
         self.concurrency, self.output, self.is_manual = int(given.get("handler", 0)), given.get("output"), "manual" in given
         self.options: dict[str, Any] = {option: float(given[word]) for word, option in SECONDS.items() if word in given}
         self.options |= {"start": "latest" if "latest" in given else "earliest", "member_id": given.get("member_id", ""),
-                         "exactly_once": bool(self.output), "auto_commit": not self.is_manual}
+                         "exactly_once": bool(self.output), "auto_commit": not (self.is_manual or "never_commits" in given)}
         self.seen: set[tuple[str, int, int]] = set()
         self.released, self.is_stopped = threading.Event(), False
 
@@ -48,8 +50,11 @@ class Script:
         return "ok" if is_over else kind, int(number or 0)
 
     def finish(self, record: almadia.Record, kind: str) -> None:
-        if kind in ("fail", "quit"):
-            raise Failure() if kind == "fail" else Quit()
+        if kind == "quit":
+            self.consumer.stop()
+            raise Quit()
+        if kind == "fail" or (kind == "broken" and not self.released.is_set()):
+            raise Failure()
         say(self.name, "done", record.topic, record.partition, record.offset)
 
 
@@ -59,13 +64,12 @@ class Member(Script):
     def run(self) -> None:
         with almadia.Client(self.servers) as client:
             with client.consumer(self.group, self.topics, on_revoke=self.revoke, **self.options) as self.consumer:
+                if self.concurrency and not self.is_stopped:
+                    return self.consumer.run(self.handle, self.concurrency)
                 while not self.is_stopped:
                     try:
-                        if self.concurrency:
-                            self.consumer.run(self.handle, self.concurrency)
-                        else:
-                            for record in self.consumer:
-                                self.handle(record)
+                        for record in self.consumer:
+                            self.handle(record)
                         return
                     except Failure:
                         continue
@@ -113,7 +117,10 @@ def report(name: str, work: Any, *arguments: str) -> None:
 
 def steer(member: Script, verb: str) -> None:
     member.is_stopped |= verb == "stop"
-    if verb != "release" and (consumer := getattr(member, "consumer", None)):
+    if verb == "list":
+        for partition in member.consumer.stopped_partitions():
+            say(member.name, "stopped", *partition)
+    elif verb != "release" and (consumer := getattr(member, "consumer", None)):
         getattr(consumer, verb)()
     if verb in ("release", "stop"):
         member.released.set()

@@ -17,13 +17,12 @@ class Member(Script):
     async def run(self) -> None:
         async with almadia.aio.Client(self.servers) as client:
             async with client.consumer(self.group, self.topics, on_revoke=self.revoke, **self.options) as self.consumer:
+                if self.concurrency and not self.is_stopped:
+                    return await self.consumer.run(self.handle, self.concurrency)
                 while not self.is_stopped:
                     try:
-                        if self.concurrency:
-                            await self.consumer.run(self.handle, self.concurrency)
-                        else:
-                            async for record in self.consumer:
-                                await self.handle(record)
+                        async for record in self.consumer:
+                            await self.handle(record)
                         return
                     except Failure:
                         continue
@@ -54,7 +53,7 @@ class Member(Script):
 async def send(servers: str, topic: str, partition: str, count: str, pause_ms: str) -> None:
     async with almadia.aio.Client(servers) as client, client.producer() as producer:
         for number in range(int(count)):
-            await producer.send(topic, str(number), partition=int(partition))
+            await producer.send_buffered(topic, str(number), partition=int(partition))
             await asyncio.sleep(int(pause_ms) / 1000)
         await producer.flush()
 
