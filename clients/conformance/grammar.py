@@ -31,6 +31,8 @@ break      leaves the loop before the output, and enters a loop again
 close      closes only the client, and begins again with a new one. Handlers are at work meanwhile
 drop       leaves the loop without closing the consumer, opens a new one, and lets the garbage collector run
 
+Two such steps with a plus between them, as in `refuse+seek`, are neighbours in one partition. The second then meets what the first began.
+
 The remaining steps happen to the program:
 
 join       starts another member, while inputs arrive
@@ -47,7 +49,8 @@ READS = ["loop", "batches", "handler", "worker"]
 COMMITS = ["auto", "manual", "callback"]
 SENDS = ["send", "buffered", "waited"]
 
-JOB_STEPS = ["refuse", "slow", "raise", "close", "join", "kill", "stop", "settle"]
+EVENTS = ["join", "kill", "stop", "settle"]
+JOB_STEPS = ["refuse", "slow", "raise", "close", *EVENTS]
 HANDLER_STEPS = [*JOB_STEPS, "commit", "crash", "seek", "rewind", "skip", "pause"]
 LOOP_STEPS = [*HANDLER_STEPS, "break", "drop"]
 # These steps leave a member in a state that an event should meet, so the event often follows them.
@@ -59,6 +62,10 @@ def steps_for(reads: str, commits: str) -> list[str]:
     steps = {"worker": JOB_STEPS, "handler": HANDLER_STEPS}.get(reads, LOOP_STEPS)
     # A callback that commits refers to its consumer, so the program cannot drop that.
     return [step for step in steps if (step, commits) != ("drop", "callback")]
+
+
+def may_pair(first: str, second: str) -> bool:
+    return first not in (*EVENTS, "crash", second) and second not in EVENTS
 
 
 class Program(NamedTuple):
@@ -82,14 +89,22 @@ def draw(seed: int, client: str) -> Program:
         steps.append(step)
         if step in LIKELY_NEXT and dice.random() < 0.5:
             steps.append(dice.choice(LIKELY_NEXT[step]))
-    return Program(client, reads, commits, sends, tuple(steps))
+    words = steps[:1]
+    for step in steps[1:]:
+        is_paired = "+" not in words[-1] and may_pair(words[-1], step) and dice.random() < 0.5
+        words.append(f"{words.pop()}+{step}" if is_paired else step)
+    return Program(client, reads, commits, sends, tuple(words))
 
 
 def parse(text: str) -> Program:
-    """Raises ValueError for a program that `draw` could not return."""
+    """Raises ValueError for a line that is no program."""
     client, reads, commits, sends, *steps = text.split()
     choices = [(client, CLIENTS), (reads, READS), (commits, COMMITS[:1] if reads == "worker" else COMMITS), (sends, SENDS)]
-    for word, known in [*choices, *((step, steps_for(reads, commits)) for step in steps)]:
+    for first, *others in (step.split("+") for step in steps):
+        if len(others) > 1 or (others and not may_pair(first, others[0])):
+            raise ValueError(f"{first} and {', '.join(others)} cannot be neighbours")
+        choices += [(word, steps_for(reads, commits)) for word in (first, *others)]
+    for word, known in choices:
         if word not in known:
             raise ValueError(f"{word} is not one of {', '.join(known)}")
     return Program(client, reads, commits, sends, tuple(steps))

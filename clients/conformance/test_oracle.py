@@ -73,7 +73,7 @@ class GrammarTest(unittest.TestCase):
             self.assertEqual((grammar.parse(str(program)), grammar.draw(seed, "node")), (program, program))
 
     def test_every_word_is_drawn(self) -> None:
-        words = {word for program in self.PROGRAMS for word in str(program).split()}
+        words = {word for program in self.PROGRAMS for word in str(program).replace("+", " ").split()}
         self.assertEqual(words, {"node", *grammar.READS, *grammar.COMMITS, *grammar.SENDS, *grammar.LOOP_STEPS})
 
     def test_a_step_that_the_program_cannot_take_is_refused(self) -> None:

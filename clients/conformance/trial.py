@@ -101,25 +101,29 @@ class Trial:
 
     def wait(self, condition: str, probe: Callable[[], object], resumes: bool = True) -> None:
         def has_happened() -> bool:
+            # A member may take the step `crash` just after the probe, so only an earlier end counts.
+            ended = [member for member in self.members if member.process.poll() is not None]
             if probe():
                 return True
-            for member in self.members:
+            for member in ended:
                 demand_running(member)
-                if resumes:
-                    tell_to_resume(member)
+            for member in self.members if resumes else ():
+                tell_to_resume(member)
             return False
 
         self.oracle.wait(condition, has_happened)
 
-    def take(self, step: str) -> None:
-        """Writes a wave of inputs with the step among them, and waits until a member has come to it."""
-        chosen, before = self.dice.randrange(PARTITIONS), self.plain_inputs(least=5)
-        after = ["skipped"] * SKIPPED_RECORDS if step == "skip" else self.plain_inputs()
-        waves = [self.put(each, [*before, step, *after] if each == chosen else self.plain_inputs()) for each in range(PARTITIONS)]
-        file = self.folder / "{}:{}".format(*waves[chosen][len(before)])
-        self.wait(f"a member comes to the step {step}", lambda: file.exists() and file.read_text())
+    def take(self, word: str) -> None:
+        """Writes a wave of inputs with the word's steps among them, and waits until a member has come to the last one."""
+        chosen, values, steps = self.dice.randrange(PARTITIONS), self.plain_inputs(least=5), word.split("+")
+        for step in steps:
+            values += [step, *["skipped"] * SKIPPED_RECORDS] if step == "skip" else [step]
+        values += [] if steps[-1] == "skip" else self.plain_inputs()
+        waves = [self.put(each, values if each == chosen else self.plain_inputs()) for each in range(PARTITIONS)]
+        file = self.folder / "{}:{}".format(*waves[chosen][values.index(steps[-1])])
+        self.wait(f"a member comes to the step {steps[-1]}", lambda: file.exists() and file.read_text())
         self.last_pid = int(file.read_text())
-        if step == "crash":
+        if steps[-1] == "crash":
             self.await_crash(self.chosen_member())
 
     def await_crash(self, member: Process) -> None:
