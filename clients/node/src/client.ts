@@ -103,7 +103,7 @@ export class Client {
   /** Resolves when the member is in the group. Without `idleTimeoutMs`, it waits for brokers that are not up yet. */
   async consumer(group: string, topics: string | string[], options: ConsumerOptions = {}): Promise<Consumer> {
     TEXTS('topics', topics);
-    return new Consumer(this.connection, group, [topics].flat(), options).start();
+    return Consumer.join(this.connection, group, [topics].flat(), options);
   }
 
   /** The plain calls of a queue group on one of its topics. */

@@ -16,22 +16,28 @@ const PARTITION = mustBe('a record, or { topic, partition }', isPartition);
 const PARTITIONS = mustBe('an array of records or of { topic, partition }', (value) => Array.isArray(value) && value.every(isPartition));
 const RECORDS = mustBe('a record or an array of records', (value) => [value].flat().every(isRecord));
 
+/** Keeps each consumer's callbacks as long as the consumer itself. Its core holds them only weakly. */
+const callbacks = new WeakMap<Consumer, ConsumerOptions>();
+
 /**
  * A member of a consumer group. A record counts as processed when the loop asks for the next one, or you call `commit`. It is committed
  * once the records that the client had queued by then are stored. If one of them fails and you have not awaited it, the consumer goes
  * back to its last safe offsets.
  */
 export class Consumer {
-  private readonly core: ConsumerCore;
-
-  constructor(
-    connection: Connection,
-    group: string,
-    topics: string[],
-    /** The core holds them only weakly. */
-    private readonly options: ConsumerOptions,
+  private constructor(
+    private readonly core: ConsumerCore,
+    options: ConsumerOptions,
   ) {
-    this.core = new ConsumerCore(connection, group, topics, this.options);
+    callbacks.set(this, options);
+    dropped.register(this, core, this);
+  }
+
+  /** @internal The Consumer is made after the join, because gRPC keeps the stack of that call, with the objects in it. */
+  static async join(connection: Connection, group: string, topics: string[], options: ConsumerOptions): Promise<Consumer> {
+    const core = new ConsumerCore(connection, group, topics, options);
+    await core.start();
+    return new Consumer(core, options);
   }
 
   get assignment(): TopicPartition[] {
@@ -145,13 +151,6 @@ export class Consumer {
   close(): Promise<void> {
     // Until the end, onRevoke must outlast a garbage collection.
     return this.core.close().finally(() => dropped.unregister(this));
-  }
-
-  /** @internal */
-  async start(): Promise<this> {
-    await this.core.start();
-    dropped.register(this, this.core, this);
-    return this;
   }
 
   /** @internal */

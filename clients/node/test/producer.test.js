@@ -290,9 +290,9 @@ test('flush throws a failure once, unless the program has seen that very record 
   await Promise.all([client.flush(), producer.flush()]);
   for (const send of [producer.send, producer.sendBuffered]) {
     send.call(producer, 'unseen', 5);
+    await client.warned(/A record for 'unseen' was not sent: TypeError/);
     await assert.rejects(producer.flush(), /value must be/);
   }
-  await client.warned(/A record for 'unseen' was not sent: TypeError/);
   await client.close();
 });
 

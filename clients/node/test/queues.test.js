@@ -152,10 +152,11 @@ test('a job cannot be rejected after its handler', async () => {
 });
 
 test('a worker reports losses and the open limit', async () => {
-  await prepare(5, { maxOpen: 1 });
+  const queue = await prepare(5, { maxOpen: 1 });
   await client.call(pb.TopicServiceService.trimPartition, pb.TrimPartitionRequest.create({ topic: name, beforeOffset: 5n }));
   await fill(2);
-  await client.worker(name, name, (job) => job.release({ delayMs: 3_600_000 }), { idleTimeoutMs: 0 }).run();
+  while ((await queue.receive()).length === 0);
+  await client.worker(name, name, String, { idleTimeoutMs: 0 }).run();
   assert.match(warnings.join('\n'), /^.*has lost 5 records.*\n.*\(OPEN_LIMIT\): .+$/);
 });
 
