@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The program's side of a member of a consumer group: its handlers, callbacks, commits and seeks. consumer.ts describes the calls.
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Assignment } from './assignment';
 import type { FailedOutput } from './checkpoints';
@@ -12,9 +11,11 @@ import { ofFailure } from './errors';
 import * as pb from './generated/v1';
 import { Hand } from './hand';
 import { Idleness } from './idleness';
+import { type HandlerCall, handlerCalls, isOutputError, outputErrorOf } from './ledger';
 import { positionOf, type Start } from './link';
 import { reasonOf, traceOf } from './log';
 import { COMMIT_MS, Membership, TICK_MS } from './membership';
+import type { Sender } from './outgoing';
 import { type Chunk, nameOf, type Owned } from './owned';
 import type { Data, ReadRecord, SendOptions, TopicPartition } from './records';
 
@@ -23,8 +24,11 @@ const LEAVE_MS = 20_000;
 
 export type Handler = (record: ReadRecord) => unknown;
 
-/** The record of the handler that runs, also after its awaits. */
-const handled = new AsyncLocalStorage<ReadRecord>();
+interface RecordCall extends HandlerCall {
+  owned: Owned;
+  record: ReadRecord;
+  hasEnded: boolean;
+}
 
 /** It holds nothing that leads to its Consumer, so that a program can drop that. */
 export class ConsumerCore {
@@ -35,6 +39,7 @@ export class ConsumerCore {
   private readonly committer: Committer;
   private readonly idleness: Idleness;
   private readonly dropWatch = new DropWatch();
+  private readonly sender: Sender = { isJob: false };
   /** The callbacks often refer to the Consumer, which holds them. */
   private readonly callbacks: WeakRef<ConsumerOptions>;
   /** The partitions that the program knows as its own. */
@@ -204,11 +209,10 @@ export class ConsumerCore {
     return Number(offset);
   }
 
-  /** The record of the handler that calls, and its partition. Code that a handler has left running belongs to none. */
-  private caller(): { owned: Owned; record: ReadRecord } | undefined {
-    const record = handled.getStore();
-    const owned = record && this.told.get(nameOf(record));
-    return record && owned?.handled === record ? { owned, record } : undefined;
+  /** The handler that calls. Code that a handler has left running belongs to none. */
+  private caller(): RecordCall | undefined {
+    const call = handlerCalls.getStore();
+    return call?.sender === this.sender && !call.hasEnded ? (call as RecordCall) : undefined;
   }
 
   private approveAll(): void {
@@ -254,6 +258,8 @@ export class ConsumerCore {
       owned.isRewound = isHeld || !isRetried;
       if (isRetried) this.backOff(owned, owned.safe, 'The output has failed', () => reasonOf(failure.error));
     }
+    // Their input comes again, so no flush needs to report the records of its handlers.
+    if (isRetried) this.connection.ledger.markSeen(failure.from, ({ sender }) => sender === this.sender);
     if (this.member.isExactlyOnce) this.member.startOver();
   }
 
@@ -264,7 +270,7 @@ export class ConsumerCore {
   private throwOutputFailure(failure: FailedOutput & { isDue: boolean }): never {
     failure.isDue = false;
     this.connection.ledger.markSeen(failure.from, ({ mark }) => mark < failure.to);
-    throw failure.error;
+    throw outputErrorOf(failure.error);
   }
 
   private backOff(owned: Owned, offset: number, what: string, why: () => string): void {
@@ -297,19 +303,23 @@ export class ConsumerCore {
     const { owned } = chunk;
     const turnEnd = performance.now() + TICK_MS;
     let record = chunk.isDropped ? undefined : chunk.next();
+    let call: RecordCall | undefined;
+    owned.isHandled = true;
     try {
       while (record) {
-        owned.handled = record;
-        await handled.run(record, handler, record);
+        call = { sender: this.sender, owned, record, hasEnded: false };
+        await handlerCalls.run(call, handler, record);
+        call.hasEnded = true;
         this.hand.finish(owned, record.offset + 1);
         record = this.hand.mayGoOn(chunk, turnEnd) ? chunk.next() : undefined;
       }
     } catch (error) {
       // After a failure of the output, the partition backs off already.
-      if (record && !(owned.isRewound && error === this.failedOutput?.error))
+      if (record && !(owned.isRewound && isOutputError(error, this.failedOutput?.error)))
         this.backOff(owned, record.offset, 'The handler has failed', () => traceOf(error));
     } finally {
-      [owned.handled, owned.isRewound] = [undefined, false];
+      if (call) call.hasEnded = true;
+      owned.isHandled = owned.isRewound = false;
       this.handlers--;
       this.hand.putBack(chunk, record);
       this.member.changed.ring();
@@ -401,7 +411,7 @@ export class ConsumerCore {
       await callbacks.onRevoke(owned.source);
     } catch (error) {
       // A commit in the callback has thrown a failure of the output, after which `run` goes on.
-      if (this.tasks === 0 || this.hand.isStopped || !this.failedOutput || error !== this.failedOutput.error) throw error;
+      if (this.tasks === 0 || this.hand.isStopped || !this.failedOutput || !isOutputError(error, this.failedOutput.error)) throw error;
     } finally {
       this.finishedAtRevoke = undefined;
     }

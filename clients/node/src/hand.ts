@@ -45,7 +45,7 @@ export class Hand {
 
   /** Whether a loop or a handler holds a record of the partition. */
   holds(owned: Owned): boolean {
-    return owned.handled !== undefined || this.endInLoop(owned) !== undefined;
+    return owned.isHandled || this.endInLoop(owned) !== undefined;
   }
 
   /** Counts the work below the offset as processed. After a seek, the target counts instead, if the log has it. */

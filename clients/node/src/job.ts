@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type * as pb from './generated/v1';
 import type { Log } from './log';
+import type { Sender } from './outgoing';
 import {
   checkDelay,
   type LeasedRecord,
@@ -30,6 +31,7 @@ export class Lease {
   readonly job: Job & Tracked;
   private readonly cancellation = new AbortController();
   readonly transaction: NonNullable<Tracked[typeof TRANSACTION]> = { state: 'none', isCancelled: false };
+  readonly sender: Sender = { isJob: true };
   choice?: pb.Settlement;
   renewals?: NodeJS.Timeout;
   /** The time limit, and after it the handler's time to end. */
@@ -52,7 +54,7 @@ export class Lease {
     this.job = {
       ...record,
       [TRANSACTION]: this.transaction,
-      [OUTPUT]: { from: firstMark, job: this },
+      [OUTPUT]: { from: firstMark, job: this.sender },
       // Node makes the signal at its first use.
       get signal() {
         return cancellation.signal;

@@ -2,7 +2,7 @@
 // What has become of a client's output. Commits, accepts, flushes and the process's exit ask here.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { writeSync } from 'node:fs';
-import { AlmadiaError } from './errors';
+import { AlmadiaError, make } from './errors';
 import { reasonOf } from './log';
 import { Attention, Outgoing, type Sender } from './outgoing';
 
@@ -10,8 +10,14 @@ import { Attention, Outgoing, type Sender } from './outgoing';
 const FAILURES_MAX = 10_000;
 const FAILED_RECORDS_MAX = 250_000;
 
-/** The job whose handler runs, also after its awaits and in its timers. */
-export const senders = new AsyncLocalStorage<Sender>();
+/** One call of a handler. */
+export interface HandlerCall {
+  readonly sender: Sender;
+  readonly hasEnded: boolean;
+}
+
+/** The call that runs, also after its awaits and in its timers. */
+export const handlerCalls = new AsyncLocalStorage<HandlerCall>();
 
 /** What the ledger needs of a producer. */
 export interface Source {
@@ -43,6 +49,18 @@ interface Summary {
 
 const isUnseen = (record: Outgoing) => record.attention === Attention.NONE;
 
+/** What a commit or an accept throws for the failure of a record. Its outcome is that of the commit or accept. */
+export function outputErrorOf(cause: unknown): unknown {
+  if (!(cause instanceof AlmadiaError)) return cause;
+  const metadata = { ...cause.metadata, failed_output: 'true', outcome: 'NOT_APPLIED' };
+  return make(`An output record was not stored, so its input comes again: ${cause.text}`, cause.code, cause.reason, metadata);
+}
+
+/** Whether this is what `outputErrorOf` has made of the cause. */
+export function isOutputError(error: unknown, cause: unknown): boolean {
+  return error === cause || (error instanceof AlmadiaError && error.metadata.failed_output === 'true');
+}
+
 /** The ledgers that may have something to report at the exit. */
 const unfinished = new Set<Ledger>();
 let watchesExit = false;
@@ -70,10 +88,10 @@ export class Ledger {
   private waiters: { mark: number; wake(): void }[] = [];
   private tidying?: NodeJS.Immediate;
 
-  /** Enters a record. What a job's timer sends after the handler's end belongs to no job. */
+  /** Enters a record. What a handler's timer sends after the handler's end has no sender. */
   enter(): Outgoing {
-    const sender = senders.getStore();
-    return new Outgoing(this.mark++, sender?.hasEnded ? undefined : sender);
+    const call = handlerCalls.getStore();
+    return new Outgoing(this.mark++, call?.hasEnded ? undefined : call?.sender);
   }
 
   add(source: Source): void {
@@ -123,12 +141,12 @@ export class Ledger {
     if (from >= Math.min(to, this.failedEnd)) return undefined;
     if (this.summary && from <= this.summary.lastMark && this.summary.firstMark < to) return this.summary;
     const counts = ({ mark, attention, sender }: Outgoing) =>
-      from <= mark && mark < to && attention !== Attention.AWAITED && (!job || !sender || sender === job);
+      from <= mark && mark < to && attention !== Attention.AWAITED && (!job || !sender?.isJob || sender === job);
     return this.failures.find(({ records }) => records[records.length - 1].mark >= from && records.some(counts));
   }
 
   /** These failed records need no further report. */
-  markSeen(from: number, isMeant: (record: Outgoing) => boolean = () => true): void {
+  markSeen(from: number, isMeant: (record: Outgoing) => boolean): void {
     for (const { records } of this.failures)
       if (records[records.length - 1].mark >= from)
         for (const record of records) if (record.mark >= from && isMeant(record)) record.note(Attention.SEEN);

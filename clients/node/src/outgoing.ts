@@ -24,9 +24,9 @@ export enum Attention {
   AWAITED,
 }
 
-/** A job whose handler may queue records. */
+/** Stands for the job or the consumer whose handler has sent a record. It keeps no input alive. */
 export interface Sender {
-  readonly hasEnded: boolean;
+  readonly isJob: boolean;
 }
 
 type OnValue<T, Result> = ((value: T) => Result | PromiseLike<Result>) | null;

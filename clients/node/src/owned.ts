@@ -65,8 +65,8 @@ export class Owned {
   chunks: Chunk[] = [];
   /** The chunk that the program works on. */
   held?: Chunk;
-  /** The record that a handler works on. */
-  handled?: ReadRecord;
+  /** A handler works on one of its records. */
+  isHandled = false;
   /** How often the work has failed at `failedOffset`. */
   failures = 0;
   failedOffset = 0;

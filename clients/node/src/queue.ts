@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Connection, pauseAfter } from './connection';
 import { AlmadiaError, ofFailure, refusal } from './errors';
 import * as pb from './generated/v1';
-import type { Ledger } from './ledger';
+import { type Ledger, outputErrorOf } from './ledger';
 import { type Log, reasonOf, SLOW_MS } from './log';
 import { ANY, between, checkOptions } from './options';
 import type { Sender } from './outgoing';
@@ -87,19 +87,24 @@ export function nameOf({ group, topic, partition, offset, deliveryCount }: Lease
   return `offset ${offset} of ${topic}/${partition} (queue group '${group}', delivery ${deliveryCount})`;
 }
 
-/** The failure of a record that was queued during the work on this one, and below the mark. It forbids the accept. */
+/** After an accept or a reject the record never comes again. So they wait for its output. */
+export function isFinal({ action }: pb.Settlement): boolean {
+  return action === pb.SettleAction.SETTLE_ACTION_ACCEPT || action === pb.SettleAction.SETTLE_ACTION_REJECT;
+}
+
+/** The failure of a record that was queued during the work on this one, and below the mark. It forbids a final settlement. */
 export function failedOutputOf(record: Tracked, ledger: Ledger, mark: number): { error: unknown } | undefined {
   const output = record[OUTPUT];
   return output && ledger.failureBetween(output.from, mark, output.job);
 }
 
-/** Waits for all records that the client has queued, and throws if one of them forbids these accepts. */
+/** Waits for all records that the client has queued, and throws if one of them forbids a final settlement of these. */
 export async function awaitOutput(records: Tracked[], ledger: Ledger): Promise<void> {
   const { mark } = ledger;
   await ledger.settled(mark);
   for (const record of records) {
     const failure = failedOutputOf(record, ledger, mark);
-    if (failure) throw failure.error;
+    if (failure) throw outputErrorOf(failure.error);
   }
 }
 
@@ -310,7 +315,7 @@ export class Queue {
   private async apply(leased: Leased, action: Action, options?: ReleaseOptions): Promise<void> {
     const records = [leased].flat();
     const settlements = records.map((record) => settlement(record, action, options));
-    if (action === 'ACCEPT') await awaitOutput(records, this.connection.ledger);
+    if (settlements.some(isFinal)) await awaitOutput(records, this.connection.ledger);
     const refusals = records.map((record, at) => checkDelay(record, settlements[at], this.connection.log));
     const answers = await this.settle(settlements.filter((_, at) => !refusals[at]));
     const results = refusals.map((refused) => refused ?? answers.shift());

@@ -123,7 +123,7 @@ export class Transaction {
     try {
       result = await work(transaction);
       transaction.isOver = true;
-      if (transaction.accepted.size > 0) await transaction.awaitOutput(connection);
+      if (transaction.accepted.size > 0) await awaitOutput([...transaction.accepted.values()], connection.ledger);
       deadline = connection.deadline();
       queueReceipts = await transaction.hold(connection, await staging.flush(deadline), deadline);
     } catch (error) {
@@ -177,15 +177,6 @@ export class Transaction {
   /** @internal */
   toJSON(): object {
     return { id: this.id, note: this.note };
-  }
-
-  /** The failed records are none of this transaction's, which is aborted. */
-  private async awaitOutput({ ledger }: Connection): Promise<void> {
-    try {
-      await awaitOutput([...this.accepted.values()], ledger);
-    } catch (error) {
-      throw error instanceof AlmadiaError ? error.withOutcome(false) : error;
-    }
   }
 
   /** Returns the receipts of the accepts. It comes last, so that an earlier abort leaves the leases as they are. */

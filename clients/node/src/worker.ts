@@ -7,10 +7,10 @@ import type { Connection } from './connection';
 import { AlmadiaError, make } from './errors';
 import * as pb from './generated/v1';
 import { type Job, Lease } from './job';
-import { senders } from './ledger';
+import { handlerCalls } from './ledger';
 import { Outage, reasonOf, traceOf } from './log';
 import { between, COUNT, checkOptions, DURATION, FLAG, TEXT, TIMER_MS_MAX } from './options';
-import { CALL_RECORDS_MAX, failedOutputOf, type Queue, settlement } from './queue';
+import { CALL_RECORDS_MAX, failedOutputOf, isFinal, type Queue, settlement } from './queue';
 import { DELIVER_AT } from './records';
 import { REPEAT_MS, Settler } from './settler';
 
@@ -52,7 +52,7 @@ export class Worker {
   /** From the Receive until the settlement is answered. */
   private readonly held = new Set<Lease>();
   private readonly running = new Set<Lease>();
-  /** Their handlers have returned, and their accepts wait for the output. They need no slots. */
+  /** Their handlers have ended, and their settlements wait for the output. They need no slots. */
   private readonly finishing = new Set<Lease>();
   /** Handlers that have ignored their time limit. They keep their slots, but must not keep isolated jobs away for ever. */
   private readonly hung = new Set<Lease>();
@@ -227,7 +227,7 @@ export class Worker {
     this.running.add(lease);
     let failure: { error: unknown } | undefined;
     try {
-      if (types.isGeneratorObject(await senders.run(lease, this.handler, lease.job)))
+      if (types.isGeneratorObject(await handlerCalls.run(lease, this.handler, lease.job)))
         throw new TypeError('the handler returned a generator, which nothing runs: loop over it in the handler');
     } catch (error) {
       failure = { error };
@@ -242,12 +242,12 @@ export class Worker {
     // The job of a hung handler is released already.
     if (this.hung.delete(lease)) return;
     const end = endOf(lease, failure);
-    if (end.action === pb.SettleAction.SETTLE_ACTION_ACCEPT && transaction.state !== 'committed') await this.accept(lease, end);
+    if (isFinal(end) && transaction.state !== 'committed') await this.finish(lease, end);
     else this.settle(lease, end);
   }
 
   /** Output is part of the work. The lease is renewed until it is stored. */
-  private async accept(lease: Lease, accept: pb.Settlement): Promise<void> {
+  private async finish(lease: Lease, end: pb.Settlement): Promise<void> {
     const { ledger, log } = this.connection;
     const { mark } = ledger;
     if (!ledger.isSettled(mark)) {
@@ -257,14 +257,14 @@ export class Worker {
     }
     const failure = failedOutputOf(lease.job, ledger, mark);
     if (failure) log.warn(`The output of the job at ${lease.name} has failed, so the job is released: ${reasonOf(failure.error)}`);
-    this.settle(lease, failure ? settlement(lease.record, 'RELEASE', { reason: reasonOf(failure.error) }) : accept);
+    this.settle(lease, failure ? settlement(lease.record, 'RELEASE', { reason: reasonOf(failure.error) }) : end);
   }
 
   private settle(lease: Lease, what: pb.Settlement): void {
     lease.stopTimers();
     // The job comes again, so no flush needs to report the records that its handler has failed to store.
     if (what.action === pb.SettleAction.SETTLE_ACTION_RELEASE)
-      this.connection.ledger.markSeen(lease.firstMark, ({ sender }) => sender === lease);
+      this.connection.ledger.markSeen(lease.firstMark, ({ sender }) => sender === lease.sender);
     if (lease.transaction.state === 'committed') this.letGo(lease);
     else this.settler.submit(lease, what);
     if (this.finishing.delete(lease)) this.changes.ring();

@@ -85,7 +85,7 @@ test('all that the package returns can be written as JSON', async (context) => {
   const things = [
     client,
     group,
-    await client.sendBuffered('json', 'y'),
+    await client.sendBuffered('json-buffered', 'y'),
     client.producer(),
     delivery,
     JSON.stringify(delivery),

@@ -128,6 +128,7 @@ test('run repeats the work whose output has failed, and a partition that always 
   while ((await committed())[0] < 3) consumer.resume();
   await Promise.all([consumer.close(), running]);
   assert.equal(new Set(await valuesOf(client, out)).size, 6);
+  await client.close();
 });
 
 test('a partition is handed over only when its output is stored', async (context) => {
@@ -210,12 +211,12 @@ test('a stop gives back a job whose output is not stored', async (context) => {
   open();
 });
 
-test('neither a plain accept nor a transaction passes a failed record', async (context) => {
+test('no plain accept, reject or transaction passes a failed record', async (context) => {
   const { client, name, out, accepted } = await prepareQueue(context, 1);
   const queue = client.queue(name, name);
   const records = await queue.receive();
   await client.sendBuffered(out, '');
-  await assert.rejects(queue.accept(records), { reason: 'KEY_REQUIRED' });
+  for (const call of ['accept', 'reject']) await assert.rejects(queue[call](records), { reason: 'KEY_REQUIRED', message: /output record/ });
   const committed = client.transaction((transaction) => transaction.accept(records));
   await assert.rejects(committed, { reason: 'KEY_REQUIRED', outcome: 'NOT_APPLIED' });
   assert.equal(await accepted(), 0);
