@@ -13,7 +13,6 @@ import dev.almadia.v1.Record;
 import io.grpc.Status;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +38,7 @@ class ProducerSessionTest {
         PreparedBatch.of(
             Collections.nCopies(
                 records, Record.newBuilder().setValue(ByteString.copyFromUtf8("v")).build()));
-    return PendingBatch.ofReady(partition, made, 0, new CompletableFuture<>());
+    return PendingBatch.ofReady(partition, made, 0, new SendFuture<>());
   }
 
   private static AlmadiaException failure(ErrorReason reason, Outcome outcome) {
