@@ -241,3 +241,26 @@ def test_missed_tombstones_are_a_data_loss_that_stops_the_partition_until_a_seek
             assert consumer.stopped_partitions() == [("t", 0)] and "missed tombstones" in caplog.text
             consumer.seek(("t", 0), 0)
             assert consumer.stopped_partitions() == []
+
+
+def test_a_join_repeats_no_record_of_a_member_that_sends_output(client, group):
+    def copy(consumer):
+        for record in consumer:
+            client.send("out", record.value)
+            copied.put(record)
+
+    copied, has_moved = queue.SimpleQueue(), threading.Event()
+    members = [client.consumer(group, "t"), client.consumer(group, "t", on_assign=lambda _: has_moved.set())]
+    with concurrent.futures.ThreadPoolExecutor(2) as threads:
+        try:
+            threads.submit(copy, members[0])
+            earlier = [copied.get(timeout=HANG_SECONDS) for _ in range(20)]
+            threads.submit(copy, members[1])
+            assert has_moved.wait(HANG_SECONDS)
+            for partition in 0, 1:
+                client.send("t", "last", partition=partition)
+            later = [copied.get(timeout=HANG_SECONDS) for _ in range(2)]
+        finally:
+            for member in members:
+                member.stop()
+    assert places(earlier + later) == [(at, offset) for at in (0, 1) for offset in range(11)]

@@ -14,6 +14,7 @@ import almadia.aio
 from almadia import _ledger
 from almadia._lane import Lane
 from almadia.v1 import group_service_pb2 as groups
+from almadia.v1.consume_pb2 import ConsumeRevoking
 from scripted import HANG_SECONDS
 
 
@@ -65,6 +66,28 @@ def test_a_loop_goes_on_while_its_commit_waits_for_the_output(client, group, gat
         assert [owned.sent for owned in consumer._told.values()] == [0]
         gate.set()
     assert (committed(client, group), outputs(client) >= set(range(9))) == (9, True)
+
+
+def test_a_revoked_partition_is_handed_over_only_after_the_commit_that_waits_for_output(client, group, gate):
+    def revoke(_):
+        client.send("out", "0", key="k")
+        consumer.stop()
+
+    sent = []
+    client.send("out", "opens the stream", key="k")
+    with client.consumer(group, "in", on_revoke=revoke) as consumer:
+        while next(consumer).offset < 9:
+            pass
+        [owned], say = consumer._told.values(), consumer._assignment._say
+        # So the background commits nothing before the revocation.
+        with consumer._lock:
+            consumer._assignment._say = lambda **message: sent.extend(message) or "revoke_done" in message or say(**message)
+            consumer._assignment.handle("revoking", ConsumeRevoking(partition_session_id=owned.session_id))
+            consumer._put_down()
+            almadia._steps.run(consumer._attend())
+        assert sent == []
+        gate.set()
+    assert sent == ["commit", "revoke_done"]
 
 
 def test_failed_output_is_raised_and_its_input_comes_again_although_the_program_seeks_to_its_last_record(client, group):

@@ -226,6 +226,7 @@ class ConsumerCore(Commits):
         except Exception as error:
             failure = error
         finally:
+            HANDLED.set(None)
             with self._lock:
                 self._handlers -= 1
                 owned.handled, owned.is_rewound, stalls = None, False, self._assignment.stalls
