@@ -68,6 +68,7 @@
       <directory>..</directory>
       <outputDirectory>.</outputDirectory>
       <includes>
+        <include>CHANGELOG.md</include>
         <include>docs/**</include>
         <include>deploy/README.md</include>
         <include>proto/src/main/proto/almadia/v1/*</include>

@@ -13,9 +13,9 @@ const mark = () => times.push(performance.now() / 1000);
 async function almadia() {
   const connected = new (require('almadia').Client)(servers);
   const producer = connected.producer();
-  await (await producer.send(topic, value, { key: KEYS[0] })).result();
+  await producer.send(topic, value, { key: KEYS[0] });
   mark();
-  for (let number = 0; number < count; number++) await producer.send(topic, value, { key: KEYS[number % 10_000] });
+  for (let number = 0; number < count; number++) await producer.sendBuffered(topic, value, { key: KEYS[number % 10_000] });
   await producer.flush();
   mark();
   let read = 0;
