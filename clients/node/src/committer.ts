@@ -11,6 +11,10 @@ export class Committer {
   private results: Staging;
   /** That of the stream whose records the results stem from. */
   private generation = 0;
+  /** The last record or batch that had results, and what removes them. */
+  private last?: { work: object; undo(): boolean };
+  /** Results are on their way to a commit. Another commit would take their offsets without them. */
+  private isSending = false;
 
   constructor(
     private readonly connection: Connection,
@@ -30,15 +34,30 @@ export class Committer {
     if (this.isVoid) [this.results, this.generation] = [this.newResults(), this.member.generation];
   }
 
-  async stage(topic: string, value: Data, options: SendOptions): Promise<void> {
-    if (!this.isVoid) await this.orStartOver(this.results.add(topic, value, options));
+  /** Adds a result of the work, which is the record or batch in hand. */
+  async stage(work: object, topic: string, value: Data, options: SendOptions): Promise<void> {
+    if (this.isVoid) return;
+    if (this.last?.work !== work) this.last = { work, undo: this.results.mark() };
+    await this.orStartOver(this.results.add(topic, value, options));
+  }
+
+  /** Removes the results of the work. Returns false if some are staged already. */
+  takeBack(work: object | undefined): boolean {
+    return !this.last || this.last.work !== work || this.last.undo();
   }
 
   /** Exactly once, no record may be in hand. */
   async send(deadline?: number): Promise<void> {
-    const { assignment, checkpoints, changed, isExactlyOnce } = this.member;
-    if (!isExactlyOnce) return this.member.commit();
-    if (this.isVoid || !assignment.hasDue) return;
+    if (!this.member.isExactlyOnce) return this.member.commit();
+    if (this.isVoid || this.isSending || !this.member.assignment.hasDue) return;
+    this.isSending = true;
+    await this.sendResults(deadline).finally(() => {
+      this.isSending = false;
+    });
+  }
+
+  private async sendResults(deadline?: number): Promise<void> {
+    const { assignment, checkpoints, changed } = this.member;
     // The offsets must match the results, so the program waits for this checkpoint.
     checkpoints.begin();
     if (checkpoints.isPending) await changed.until(() => !checkpoints.isPending, deadline);

@@ -39,7 +39,8 @@ export class ConsumerCore {
   private readonly committer: Committer;
   private readonly idleness: Idleness;
   private readonly dropWatch = new DropWatch();
-  private readonly sender: Sender = { isJob: false };
+  /** Stands for it in the senders of its handlers. */
+  private readonly token = {};
   /** The callbacks often refer to the Consumer, which holds them. */
   private readonly callbacks: WeakRef<ConsumerOptions>;
   /** The partitions that the program knows as its own. */
@@ -113,7 +114,8 @@ export class ConsumerCore {
   }
 
   send(topic: string, value: Data, options: SendOptions): Promise<void> {
-    if (this.member.isExactlyOnce && !this.hand.isEmpty) return this.committer.stage(topic, value, options);
+    const { work, isTakenBack } = this.hand;
+    if (this.member.isExactlyOnce && work) return isTakenBack ? Promise.resolve() : this.committer.stage(work, topic, value, options);
     return Promise.reject(new Error('send needs a consumer with exactlyOnce, and a record that is not committed yet'));
   }
 
@@ -212,7 +214,7 @@ export class ConsumerCore {
   /** The handler that calls. Code that a handler has left running belongs to none. */
   private caller(): RecordCall | undefined {
     const call = handlerCalls.getStore();
-    return call?.sender === this.sender && !call.hasEnded ? (call as RecordCall) : undefined;
+    return call?.sender.consumer === this.token && !call.hasEnded ? (call as RecordCall) : undefined;
   }
 
   private approveAll(): void {
@@ -251,15 +253,18 @@ export class ConsumerCore {
   private rewind(failure: FailedOutput): void {
     const isRetried = this.tasks > 0 && !this.hand.isStopped;
     this.failedOutput = { ...failure, isDue: !isRetried };
+    const senders = this.connection.ledger.failedSenders(failure.from);
     for (const owned of new Set([...this.told.values(), ...this.partitions.owned.values()])) {
       const isHeld = this.hand.holds(owned);
       if (owned.finished <= owned.safe && !isHeld) continue;
       this.partitions.seek(owned, Math.min(owned.safe, owned.finished));
       owned.isRewound = isHeld || !isRetried;
-      if (isRetried) this.backOff(owned, owned.safe, 'The output has failed', () => reasonOf(failure.error));
+      // The other partitions only repeat their work, unless nobody knows whose record has failed.
+      const isBlamed = senders.some((sender) => sender?.consumer !== this.token || sender.partition === owned.source);
+      if (isRetried && isBlamed) this.backOff(owned, owned.safe, 'The output has failed', () => reasonOf(failure.error));
     }
     // Their input comes again, so no flush needs to report the records of its handlers.
-    if (isRetried) this.connection.ledger.markSeen(failure.from, ({ sender }) => sender === this.sender);
+    if (isRetried) this.connection.ledger.markSeen(failure.from, ({ sender }) => sender?.consumer === this.token);
     if (this.member.isExactlyOnce) this.member.startOver();
   }
 
@@ -303,11 +308,12 @@ export class ConsumerCore {
     const { owned } = chunk;
     const turnEnd = performance.now() + TICK_MS;
     let record = chunk.isDropped ? undefined : chunk.next();
+    const sender: Sender = { isJob: false, consumer: this.token, partition: owned.source };
     let call: RecordCall | undefined;
     owned.isHandled = true;
     try {
       while (record) {
-        call = { sender: this.sender, owned, record, hasEnded: false };
+        call = { sender, owned, record, hasEnded: false };
         await handlerCalls.run(call, handler, record);
         call.hasEnded = true;
         this.hand.finish(owned, record.offset + 1);
@@ -421,8 +427,8 @@ export class ConsumerCore {
   private async leave(): Promise<void> {
     const { member } = this;
     this.state = 'closed';
-    // The results of a record that is not processed cannot be told from the others.
-    this.partitions.isAbandoned = member.isExactlyOnce && (!this.hand.isEmpty || this.committer.isVoid);
+    this.hand.isTakenBack = member.isExactlyOnce;
+    this.partitions.isAbandoned = member.isExactlyOnce && (this.committer.isVoid || !this.committer.takeBack(this.hand.work));
     try {
       // Exactly once, the results are lost with the partition, which the program must know.
       const timeoutMs = Math.min(LEAVE_MS, this.connection.timeoutMs);

@@ -16,6 +16,8 @@ interface Share {
 export class Hand {
   /** The program gets no further record. */
   isStopped = false;
+  /** What the program holds does not count, even if it goes on with it. */
+  isTakenBack = false;
   /** When the batch that is gathering is due. */
   gatheredTime = Infinity;
   private chunk?: Chunk;
@@ -34,9 +36,9 @@ export class Hand {
     private readonly checkpoints: Checkpoints | undefined,
   ) {}
 
-  /** Whether a loop holds neither a record nor a batch. */
-  get isEmpty(): boolean {
-    return this.record === undefined && this.batch.size === 0;
+  /** Stands for the record or batch that a loop holds. */
+  get work(): object | undefined {
+    return this.record ?? (this.batch.size > 0 ? this.batch : undefined);
   }
 
   get isGathering(): boolean {
@@ -50,6 +52,7 @@ export class Hand {
 
   /** Counts the work below the offset as processed. After a seek, the target counts instead, if the log has it. */
   finish(owned: Owned, offset: number): void {
+    if (this.isTakenBack) return;
     owned.processed = offset;
     if (owned.seekTarget <= owned.end) owned.skipToTarget();
     this.checkpoints?.cover();
@@ -101,7 +104,7 @@ export class Hand {
   }
 
   putBack(chunk: Chunk, unprocessed?: ReadRecord): void {
-    if (this.partitions.putBack(chunk, unprocessed)) chunk.owned.processed = chunk.nextOffset;
+    if (this.partitions.putBack(chunk, unprocessed) && !this.isTakenBack) chunk.owned.processed = chunk.nextOffset;
   }
 
   /** Returns a batch once it is full or due. */

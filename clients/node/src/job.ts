@@ -16,7 +16,7 @@ import {
 
 /** A record in a handler. `release`, `postpone` and `reject` take effect when the handler ends. */
 export interface Job extends LeasedRecord {
-  /** Aborts at the job's time limit, at the end of the worker's stop timeout, and when a renewal is refused. Nothing accepts it then. */
+  /** Aborts at the job's time limit, at the end of the worker's stop timeout, and when a renewal is refused. The job then comes again. */
   signal: AbortSignal;
   /** The work failed. The record returns later, or is dead after its last delivery. */
   release(options?: ReleaseOptions): void;
@@ -30,7 +30,7 @@ export interface Job extends LeasedRecord {
 export class Lease {
   readonly job: Job & Tracked;
   private readonly cancellation = new AbortController();
-  readonly transaction: NonNullable<Tracked[typeof TRANSACTION]> = { state: 'none', isCancelled: false };
+  readonly transaction: NonNullable<Tracked[typeof TRANSACTION]> = { state: 'none', mayBeUnfinished: false };
   readonly sender: Sender = { isJob: true };
   choice?: pb.Settlement;
   renewals?: NodeJS.Timeout;
@@ -41,6 +41,8 @@ export class Lease {
   isInterrupted = false;
   /** A renewal was refused. */
   isLost = false;
+  /** The handler can know of a lost lease. If it cannot, it completes its work, and a late accept may still count. */
+  private hasTakenSignal = false;
   /** Why it is released, once its time limit has passed. */
   overdue?: string;
 
@@ -50,14 +52,18 @@ export class Lease {
     /** The ledger's mark when the job begins. */
     readonly firstMark: number,
   ) {
-    const { cancellation } = this;
+    const takeSignal = () => {
+      this.hasTakenSignal = true;
+      this.transaction.mayBeUnfinished ||= this.isLost;
+      return this.cancellation.signal;
+    };
     this.job = {
       ...record,
       [TRANSACTION]: this.transaction,
       [OUTPUT]: { from: firstMark, job: this.sender },
       // Node makes the signal at its first use.
       get signal() {
-        return cancellation.signal;
+        return takeSignal();
       },
       release: (options) => this.choose(settlement(record, 'RELEASE', options)),
       postpone: (options) => this.choose(settlement(record, 'POSTPONE', options)),
@@ -70,7 +76,7 @@ export class Lease {
   }
 
   cancel(reason: Error): void {
-    this.transaction.isCancelled = true;
+    this.transaction.mayBeUnfinished ||= this.hasTakenSignal || this.isInterrupted || this.overdue !== undefined;
     this.cancellation.abort(reason);
   }
 

@@ -81,6 +81,12 @@ export class Lane {
     return this.batches[0]?.firstMark;
   }
 
+  findUnsettled(from: number, isMeant: (record: Outgoing) => boolean): Outgoing | undefined {
+    for (const { outgoing } of this.batches)
+      for (let at = outgoing.length - 1; at >= 0 && outgoing[at].mark >= from; at--) if (isMeant(outgoing[at])) return outgoing[at];
+    return undefined;
+  }
+
   /** The number of its unsettled records. */
   get recordCount(): number {
     return this.batches.reduce((sum, batch) => sum + batch.records.length, 0);

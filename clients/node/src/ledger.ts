@@ -23,6 +23,8 @@ export const handlerCalls = new AsyncLocalStorage<HandlerCall>();
 export interface Source {
   /** No record below this mark is unsettled. Infinity if all are settled. */
   readonly oldestMark: number;
+  /** One of its unsettled records from this mark on that pass the test. */
+  findUnsettled(from: number, isMeant: (record: Outgoing) => boolean): Outgoing | undefined;
   /** The number of unsettled records of each topic. */
   unsettled(): Iterable<[string, number]>;
   close(): Promise<void>;
@@ -48,6 +50,8 @@ interface Summary {
 }
 
 const isUnseen = (record: Outgoing) => record.attention === Attention.NONE;
+/** For a job, the records of other jobs do not count. */
+const concerns = ({ sender }: Outgoing, job?: Sender) => !job || !sender?.isJob || sender === job;
 
 /** What a commit or an accept throws for the failure of a record. Its outcome is that of the commit or accept. */
 export function outputErrorOf(cause: unknown): unknown {
@@ -113,6 +117,21 @@ export class Ledger {
     if (!this.isSettled(mark)) await new Promise<void>((wake) => this.waiters.push({ mark, wake }));
   }
 
+  /** A record between the marks for which an accept must still wait. */
+  unsettledBetween(from: number, to: number, job?: Sender): Outgoing | undefined {
+    if (from >= to) return undefined;
+    for (const source of this.sources) {
+      const found = source.findUnsettled(from, (record) => record.mark < to && concerns(record, job));
+      if (found) return found;
+    }
+    return undefined;
+  }
+
+  /** Resolves when `unsettledBetween` finds nothing. */
+  async settledBetween(from: number, to: number, job?: Sender): Promise<void> {
+    for (let record = this.unsettledBetween(from, to, job); record; record = this.unsettledBetween(from, to, job)) await record.settled();
+  }
+
   /** The oldest mark of a source has risen. */
   advance(): void {
     if (this.waiters.length === 0) return;
@@ -133,16 +152,22 @@ export class Ledger {
     this.tidySoon();
   }
 
-  /**
-   * The first failure between the marks that forbids a commit or an accept: that of a record which the program has not awaited.
-   * For a job, the records of other jobs do not count.
-   */
+  /** The first failure between the marks that forbids a commit or an accept: that of a record which the program has not awaited. */
   failureBetween(from: number, to: number, job?: Sender): { error: unknown } | undefined {
     if (from >= Math.min(to, this.failedEnd)) return undefined;
     if (this.summary && from <= this.summary.lastMark && this.summary.firstMark < to) return this.summary;
-    const counts = ({ mark, attention, sender }: Outgoing) =>
-      from <= mark && mark < to && attention !== Attention.AWAITED && (!job || !sender?.isJob || sender === job);
+    const counts = (record: Outgoing) =>
+      from <= record.mark && record.mark < to && record.attention !== Attention.AWAITED && concerns(record, job);
     return this.failures.find(({ records }) => records[records.length - 1].mark >= from && records.some(counts));
+  }
+
+  /** Whose records from this mark on have failed unawaited. `undefined` stands for all code outside handlers. */
+  failedSenders(from: number): (Sender | undefined)[] {
+    const senders = new Set<Sender | undefined>(this.summary && from <= this.summary.lastMark ? [undefined] : []);
+    for (const { records } of this.failures)
+      if (records[records.length - 1].mark >= from)
+        for (const { mark, attention, sender } of records) if (mark >= from && attention !== Attention.AWAITED) senders.add(sender);
+    return [...senders];
   }
 
   /** These failed records need no further report. */

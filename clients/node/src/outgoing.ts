@@ -24,9 +24,11 @@ export enum Attention {
   AWAITED,
 }
 
-/** Stands for the job or the consumer whose handler has sent a record. It keeps no input alive. */
+/** Stands for the job, or the partition of a consumer, whose handler has sent a record. It keeps no input alive. */
 export interface Sender {
   readonly isJob: boolean;
+  readonly consumer?: object;
+  readonly partition?: object;
 }
 
 type OnValue<T, Result> = ((value: T) => Result | PromiseLike<Result>) | null;
@@ -165,13 +167,18 @@ export class Outgoing implements Delivery {
     if (this.waiters) this.wake();
   }
 
+  /** Resolves when it is stored or has failed. That is no attention of the program. */
+  async settled(): Promise<void> {
+    while (!this.isSettled) await this.change();
+  }
+
   /** Its batch has the records of others. */
   toJSON(): object {
     return {};
   }
 
   private async place(): Promise<Stored> {
-    while (!this.isSettled) await this.change();
+    if (!this.isSettled) await this.settled();
     if (this.failure || !this.batch) throw this.failure?.error;
     return this.batch.placeOf(this.index);
   }

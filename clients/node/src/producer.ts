@@ -93,6 +93,16 @@ export class Producer {
   }
 
   /** @internal */
+  findUnsettled(from: number, isMeant: (record: Outgoing) => boolean): Outgoing | undefined {
+    for (const { first, routed, named } of this.targets.values()) {
+      let found = routed?.findUnsettled(from, isMeant) ?? named?.findUnsettled(from, isMeant);
+      for (let send = first; send; send = send.next) if (send.outgoing.mark >= from && isMeant(send.outgoing)) found = send.outgoing;
+      if (found) return found;
+    }
+    return undefined;
+  }
+
+  /** @internal */
   *unsettled(): Iterable<[string, number]> {
     for (const { topic, first, routed, named } of this.targets.values()) {
       let count = (routed?.recordCount ?? 0) + (named?.recordCount ?? 0);

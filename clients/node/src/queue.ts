@@ -20,6 +20,7 @@ const DELAY = between(0, 7 * 86_400_000);
 const REASON_CHARACTERS_MAX = 1000;
 
 const ADVICE_MS = 60_000;
+const SETTLE_MS_MIN = 2_000;
 
 /** One delivery of a record. */
 export interface LeasedRecord extends ReadRecord {
@@ -75,7 +76,7 @@ export const TRANSACTION = Symbol('transaction');
 /** The key of the mark from which the client's output belongs to the work on a record, and of its job if a worker runs it. */
 export const OUTPUT = Symbol('output');
 export type Tracked = LeasedRecord & {
-  [TRANSACTION]?: { state: 'none' | 'open' | 'committed'; isCancelled: boolean };
+  [TRANSACTION]?: { state: 'none' | 'open' | 'committed'; mayBeUnfinished: boolean };
   [OUTPUT]?: { from: number; job?: Sender };
 };
 
@@ -98,11 +99,11 @@ export function failedOutputOf(record: Tracked, ledger: Ledger, mark: number): {
   return output && ledger.failureBetween(output.from, mark, output.job);
 }
 
-/** Waits for all records that the client has queued, and throws if one of them forbids a final settlement of these. */
+/** Waits for the output of the work on these records, and throws if it forbids their final settlement. */
 export async function awaitOutput(records: Tracked[], ledger: Ledger): Promise<void> {
   const { mark } = ledger;
-  await ledger.settled(mark);
   for (const record of records) {
+    await ledger.settledBetween(record[OUTPUT]?.from ?? mark, mark, record[OUTPUT]?.job);
     const failure = failedOutputOf(record, ledger, mark);
     if (failure) throw outputErrorOf(failure.error);
   }
@@ -154,6 +155,8 @@ function mayRetry(error: AlmadiaError, failures: number): boolean {
 export class Queue {
   private readonly worker = `${hostname().slice(0, 80)}-${process.pid}-${randomBytes(2).toString('hex')}`;
   private adviceTime = 0;
+  /** A silent broker gets so long, so that a renewal can reach another one within its lease. */
+  private settleMs = Infinity;
 
   constructor(
     private readonly connection: Connection,
@@ -221,6 +224,7 @@ export class Queue {
         return isWanted() && mayRetry(error, error.isTemporary ? 0 : finalErrors++);
       },
     });
+    if (answer.records.length > 0) this.settleMs = Math.max(SETTLE_MS_MIN, answer.leaseMs / 3);
     for (const { partition, lostRecords, fromOffset, nextOffset } of answer.losses) {
       const cause = `they were removed unfinished, between offsets ${fromOffset} and ${nextOffset - 1n}`;
       connection.log.warn(`Queue group '${group}' has lost ${lostRecords} records of ${topic}/${partition}: ${cause}`);
@@ -301,7 +305,8 @@ export class Queue {
     let results: Result[];
     try {
       const options = { mayRetry: () => false, signal, isQuiet: onFailure !== undefined };
-      const answer = await connection.call(pb.QueueServiceService.settle, request, Math.max(deadline, performance.now() + 100), options);
+      const end = performance.now() + Math.min(this.settleMs, Math.max(100, deadline - performance.now()));
+      const answer = await connection.call(pb.QueueServiceService.settle, request, end, options);
       results = answer.results.map(({ failure, receipt }) => (failure ? ofFailure(failure) : receipt));
     } catch (error) {
       if (!(error instanceof AlmadiaError)) throw error;

@@ -28,6 +28,7 @@ export class Staging {
   private begun?: Promise<pb.BeginTransactionResponse>;
   private targets = new Map<string, { partition: number | undefined; records: pb.Record[] }>();
   private bytes = 0;
+  private flushes = 0;
   /** Flushes run one after the other. After one has failed, all later ones fail. */
   private flushed: Promise<void> = Promise.resolve();
 
@@ -62,11 +63,27 @@ export class Staging {
     await (dueTime === undefined ? flushed : Promise.all([flushed, this.flushed]));
   }
 
+  /** Returns a function that removes the records added from now on. It returns false if some are staged already. */
+  mark(): () => boolean {
+    const { flushes, bytes, recordCount } = this;
+    const counts = Array.from(this.targets.values(), ({ records }) => records.length);
+    return () => {
+      if (this.flushes !== flushes) return false;
+      [this.bytes, this.recordCount] = [bytes, recordCount];
+      for (const [at, [topic, { records }]] of [...this.targets].entries()) {
+        if (at < counts.length) records.length = counts[at];
+        else this.targets.delete(topic);
+      }
+      return true;
+    };
+  }
+
   /** Returns the handle. */
   async flush(deadline = this.connection.deadline()): Promise<Buffer> {
     const { targets } = this;
     this.targets = new Map();
     this.bytes = 0;
+    this.flushes++;
     this.flushed = this.flushed.then(async () => {
       const { transaction } = await this.begin(deadline);
       for (const [topic, { partition, records }] of targets)
@@ -182,7 +199,7 @@ export class Transaction {
   /** Returns the receipts of the accepts. It comes last, so that an earlier abort leaves the leases as they are. */
   private async hold(connection: Connection, transaction: Buffer, deadline: number): Promise<Buffer[]> {
     const accepted = [...this.accepted.values()];
-    if (accepted.some((record) => record[TRANSACTION]?.isCancelled))
+    if (accepted.some((record) => record[TRANSACTION]?.mayBeUnfinished))
       throw refusal('The worker has cancelled the handler, so its job cannot be accepted', 'LEASE_LOST', {}, 'ABORTED');
     const receipts: Buffer[] = [];
     for (let rest = accepted; rest.length > 0; ) {

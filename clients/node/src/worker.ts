@@ -250,9 +250,9 @@ export class Worker {
   private async finish(lease: Lease, end: pb.Settlement): Promise<void> {
     const { ledger, log } = this.connection;
     const { mark } = ledger;
-    if (!ledger.isSettled(mark)) {
+    if (ledger.unsettledBetween(lease.firstMark, mark, lease.sender)) {
       this.finishing.add(lease);
-      await ledger.settled(mark);
+      await ledger.settledBetween(lease.firstMark, mark, lease.sender);
       if (!this.finishing.has(lease)) return;
     }
     const failure = failedOutputOf(lease.job, ledger, mark);
@@ -305,12 +305,12 @@ function isCancellation(error: unknown, { job: { signal } }: Lease): boolean {
   return signal.aborted && (error === signal.reason || (error as Error | undefined)?.name === 'AbortError');
 }
 
-/** A cancelled handler may return without having done its work, so its job is never accepted. */
-function endOf({ record, overdue, choice, isInterrupted, isLost, transaction }: Lease, failure?: { error: unknown }): pb.Settlement {
+/** A cancelled handler may end without having done its work, so it neither accepts nor rejects its job. */
+function endOf({ record, overdue, choice, isInterrupted, transaction }: Lease, failure?: { error: unknown }): pb.Settlement {
   if (overdue) return settlement(record, 'RELEASE', { reason: overdue });
-  if (choice) return choice;
+  if (choice) return isFinal(choice) && transaction.mayBeUnfinished ? settlement(record, 'RETURN') : choice;
   if (isInterrupted) return settlement(record, 'RETURN');
   if (failure) return settlement(record, 'RELEASE', { reason: reasonOf(failure.error) });
   if (transaction.state === 'open') return settlement(record, 'RELEASE', { reason: 'its transaction was not committed' });
-  return settlement(record, isLost ? 'RETURN' : 'ACCEPT');
+  return settlement(record, transaction.mayBeUnfinished ? 'RETURN' : 'ACCEPT');
 }

@@ -224,3 +224,33 @@ test('no plain accept, reject or transaction passes a failed record', async (con
   await queue.accept(await queue.receive());
   assert.equal(await accepted(), 1);
 });
+
+test('an accept does not wait for the output of another job', async (context) => {
+  const { client, name, out } = await prepareQueue(context, 6);
+  const open = gateOutput(context, client);
+  const handle = ({ offset }) => (offset === 0 ? client.send(out, '', { key: 'k' }) : offset === 5 && open());
+  await client.worker(name, name, handle, { concurrency: 2, untilEmpty: true }).run();
+  assert.equal((await valuesOf(client, out)).length, 1);
+});
+
+test('a close beside an exactly-once commit takes no offsets without their results', async (context) => {
+  const { client, name, out, committed } = await prepare(context, 1);
+  const consumer = await client.consumer(name, name, { exactlyOnce: true });
+  for await (const { value } of consumer) {
+    await consumer.send(out, value, { key: 'k' });
+    await Promise.all([consumer.commit(), consumer.close()]);
+  }
+  assert.deepEqual([await committed(), await valuesOf(client, out)], [[1], ['0']]);
+});
+
+for (const end of ['break', 'close'])
+  test(`an exactly-once loop keeps its finished work at a ${end}, and not the results of the record in hand`, async (context) => {
+    const { client, name, out, committed } = await prepare(context, 5);
+    const consumer = await client.consumer(name, name, { exactlyOnce: true });
+    for await (const { offset, value } of consumer) {
+      await consumer.send(out, value, { key: 'k' });
+      if (offset === 2 && end === 'break') break;
+      if (offset === 2) await consumer.close().then(() => consumer.send(out, 'late', { key: 'k' }));
+    }
+    assert.deepEqual([await committed(), await valuesOf(client, out)], [[2], ['0', '1']]);
+  });

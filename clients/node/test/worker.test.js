@@ -255,7 +255,7 @@ test('jobs that come before their time get one warning', async (context) => {
   await finish(running);
 });
 
-test('a handler whose lease is lost accepts nothing, although it never looks at its signal', async (context) => {
+test('a handler that never takes its signal accepts late when its lease is lost', async (context) => {
   const { fake, client, running, receive, finish } = await scripted(context, () => client.warned(/Could not renew/));
   await receive(['a'], 30);
   let action;
@@ -264,7 +264,7 @@ test('a handler whose lease is lost accepts nothing, although it never looks at 
     action = pb.SettleAction[request.settlements[0].action];
     reply(null, pb.SettleResponse.create({ results: [{ failure: { code: 10, reason: 'LEASE_LOST' } }] }));
   } while (action === 'SETTLE_ACTION_RENEW');
-  assert.equal(action, 'SETTLE_ACTION_RETURN');
+  assert.equal(action, 'SETTLE_ACTION_ACCEPT');
   await finish(running);
 });
 
@@ -274,4 +274,15 @@ test('a wrong type names its argument', async (context) => {
   await assert.rejects(client.send('t', '', { key: 5 }), /: key must be/);
   await assert.rejects(client.send('t', '', { recordId: 5 }), /: recordId must be/);
   await assert.rejects(client.send('t', '', { headers: { h: 5 } }), /: the header h must be/);
+});
+
+test('a handler that a stop has cancelled rejects nothing', async (context) => {
+  async function handle(job) {
+    await Promise.all([aborted(job), worker.stop()]);
+    job.reject('aborted');
+  }
+  const { worker, running, receive, settle, finish } = await scripted(context, handle);
+  await receive(['a']);
+  assert.equal(await settle(), 'RETURN a');
+  await finish(running);
 });
