@@ -65,7 +65,12 @@ class Contract(Group):
         other = self.put(["ok"], partition=1)
         self.wait("the other partition goes on", lambda: other[0] in member.places())
         self.wait("the record has come again", lambda: member.places("begin").count(failing) > 2)
-        self.wait("the member lists a stopped partition", lambda: member.said("stopped") or member.tell("list"))
+
+        def lists_stopped() -> bool:
+            member.tell("list")
+            return bool(member.said("stopped"))
+
+        self.wait("the member lists a stopped partition", lists_stopped)
         same(member.said("stopped")[0], [self.name, "0"], "stopped")
         demand(self.name in self.driver.program.err.read_text(), "the log does not name the stopped partition")
         member.tell("release")

@@ -148,13 +148,17 @@ class Member(Script):
             with going_on():
                 self.store(consumer, [])
 
+        def handle(record: almadia.Record) -> None:
+            if self.handle(consumer, record) == "close":
+                self.closer.start()
+
         self.rows: list[almadia.Record] = []
         self.storing, self.collecting = threading.Lock(), threading.Lock()
         consumer = self.client.consumer(TOPIC, TOPIC, on_revoke=revoke if COMMITS == "callback" else None, **CONSUMER_OPTIONS)
         self.begin(consumer)
         exit_step = "break"
         if READS == "handler":
-            consumer.run(lambda record: self.handle(consumer, record) == "close" and self.closer.start(), CONCURRENCY)
+            consumer.run(handle, CONCURRENCY)
             exit_step = ""
         while exit_step == "break":
             with going_on():
@@ -221,7 +225,8 @@ class Member(Script):
             consumer.commit(rows + own)
 
     def send(self, key: str | None, value: bytes = b"done") -> None:
-        delivery = (self.producer if SENDS == "buffered" else self.client).send(f"{TOPIC}.out", value, key=key)
+        sender: almadia.Producer | almadia.Client = self.producer if SENDS == "buffered" else self.client
+        delivery = sender.send(f"{TOPIC}.out", value, key=key)
         if SENDS == "waited":
             delivery.result()
 

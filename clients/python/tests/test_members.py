@@ -264,3 +264,42 @@ def test_a_join_repeats_no_record_of_a_member_that_sends_output(client, group):
             for member in members:
                 member.stop()
     assert places(earlier + later) == [(at, offset) for at in (0, 1) for offset in range(11)]
+
+
+def test_partitions_in_a_long_back_off_leave_their_credit_to_the_others(client, monkeypatch):
+    def handle(record):
+        if record.partition == 0:
+            raise RuntimeError("always")
+        consumer.stop()
+
+    monkeypatch.setattr("almadia._membership.CREDIT_BYTES", 1 << 20)
+    client.create_topic("big", 2)
+    for _ in range(20):
+        client.send("big", bytes(200_000), partition=0)
+    client.flush()
+    with client.consumer(uuid.uuid4().hex, "big") as consumer, concurrent.futures.ThreadPoolExecutor(1) as threads:
+        running = threads.submit(consumer.run, handle)
+        try:
+            while not consumer.stopped_partitions():
+                threading.Event().wait(0.005)
+            client.send("big", "other", partition=1)
+            running.result(HANG_SECONDS)
+        finally:
+            consumer.stop()
+
+
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="asyncio cannot tell whose cancellation it is")
+def test_a_handler_that_awaits_a_cancelled_task_has_failed(group, almadia_broker):
+    async def handle(record):
+        calls.append(record)
+        if len(calls) == 1:
+            (lookup := asyncio.create_task(asyncio.Event().wait())).cancel()
+            await lookup
+
+    async def consume():
+        async with almadia.aio.Client(almadia_broker.server) as other:
+            await other.consumer(group, "t", idle_timeout=0).run(handle)
+
+    calls = []
+    asyncio.run(consume())
+    assert len(calls) == 21

@@ -162,8 +162,7 @@ def test_a_handler_whose_output_failed_gets_its_record_again(client, group, capl
     with client.consumer(group, "in", idle_timeout=0.1) as consumer:
         consumer.run(handle)
     assert (committed(client, group), outputs(client)) == (10, set(range(10))) and "goes back" in caplog.text
-    with refused():
-        client.flush()
+    client.flush()
 
 
 def test_a_record_from_before_a_rewind_commits_nothing_that_came_again(client, group):
@@ -193,8 +192,7 @@ def test_only_the_job_whose_output_failed_is_released(client, group):
     deliveries, together = [], threading.Barrier(10, timeout=HANG_SECONDS)
     client.worker("q", "in", handle, concurrency=10, until_empty=True).run()
     assert (sorted(deliveries), outputs(client)) == (sorted([3, *range(10)]), set(range(10)))
-    with refused():
-        client.flush()
+    client.flush()
 
 
 def test_a_job_frees_its_slot_and_is_not_accepted_while_its_output_is_on_its_way(client, group, gate):
@@ -250,3 +248,77 @@ def test_concurrent_sends_keep_the_order_of_their_calls_while_they_wait(client, 
 
     monkeypatch.setattr("almadia._producer.BUFFER_BYTES", 1)
     assert asyncio.run(send()) == list(range(300))
+
+
+def test_a_send_in_a_task_that_nobody_awaits_fails_the_commit_and_the_flush(client, group, almadia_broker):
+    async def copy():
+        async with almadia.aio.Client(almadia_broker.server) as other:
+            tasks = [asyncio.create_task(other.send("out", "no key"))]
+            with refused():
+                await other.flush()
+            with refused():
+                async with other.consumer(group, "in") as consumer:
+                    async for record in consumer:
+                        tasks.append(asyncio.create_task(other.send("out", record.value)))
+                        consumer.stop()
+
+    asyncio.run(copy())
+    assert committed(client, group) == 0
+
+
+def test_gathered_sends_count_as_awaited(client, group, almadia_broker):
+    async def copy():
+        async with almadia.aio.Client(almadia_broker.server) as other, other.consumer(group, "in") as consumer:
+            async for batch in consumer.batches(10, HANG_SECONDS):
+                await asyncio.gather(*(other.send("out", record.value) for record in batch), return_exceptions=True)
+                consumer.stop()
+
+    asyncio.run(copy())
+    assert committed(client, group) == 10
+
+
+def test_a_close_beside_an_exactly_once_commit_takes_no_offsets_without_their_results(client, group, almadia_broker):
+    async def copy():
+        async with almadia.aio.Client(almadia_broker.server) as other, other.consumer(group, "in", exactly_once=True) as consumer:
+            for record in await anext(consumer.batches(10, HANG_SECONDS)):
+                await consumer.send("out", record.value, key="k")
+            await asyncio.gather(consumer.commit(), consumer.close())
+
+    asyncio.run(copy())
+    assert (committed(client, group), outputs(client)) == (10, set(range(10)))
+
+
+def test_gathered_results_share_one_transaction(client, group, almadia_broker):
+    async def copy():
+        async with almadia.aio.Client(almadia_broker.server) as other, other.consumer(group, "in", exactly_once=True) as consumer:
+            async for batch in consumer.batches(10, HANG_SECONDS):
+                await asyncio.gather(*(consumer.send("out", record.value.ljust(400_000), key="k") for record in batch))
+                consumer.stop()
+
+    asyncio.run(copy())
+    assert [int(record.value) for record in client.reader("out", until_end=True)] == list(range(10))
+
+
+def test_an_outage_while_results_are_staged_repeats_their_records(client, group, monkeypatch):
+    def fail_once(*_):
+        monkeypatch.undo()
+        raise almadia.errors.make("No broker answers", "UNAVAILABLE")
+
+    monkeypatch.setattr(almadia._transaction.Staging, "_stage", fail_once)
+    with client.consumer(group, "in", exactly_once=True, idle_timeout=0) as consumer:
+        for record in consumer:
+            consumer.send("out", record.value, key="k")
+    assert [int(record.value) for record in client.reader("out", until_end=True)] == list(range(10))
+
+
+def test_the_client_closes_a_consumer_that_is_out_of_scope_and_needs_its_close(client, group, almadia_broker):
+    revoked = []
+    with almadia.Client(almadia_broker.server) as other:
+        next(other.consumer(group, "in", on_revoke=revoked.append))
+    assert revoked == [("in", 0)]
+
+
+def test_a_close_that_has_interrupted_a_send_is_refused(client, monkeypatch):
+    monkeypatch.setattr(_ledger, "LOCK_SECONDS", 0)
+    with client._connection.ledger.lock, pytest.raises(ValueError, match="signal"):
+        client.close()

@@ -122,3 +122,14 @@ def test_only_an_unseen_failure_changes_the_exit_code_and_open_files_are_still_w
             {waits} and delivery.result()
     """, exit_code)
     assert (tmp_path / "report.txt").read_text() == "done"
+
+
+def test_a_forked_child_whose_records_have_failed_unseen_exits_with_1(client, run):
+    client.create_topic("t", compacted=True)
+    assert run("""
+        import multiprocessing, almadia
+        child = multiprocessing.get_context("fork").Process(target=lambda: almadia.Client().send("t", "no key"))
+        child.start()
+        child.join()
+        print(child.exitcode)
+    """).stdout == "1\n"

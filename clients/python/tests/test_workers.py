@@ -296,7 +296,7 @@ def test_a_lost_lease_cancels_its_handler_and_the_job_is_not_accepted(kind):
         assert settled_after_a_loss(script) == ["RETURN a"]
 
 
-def test_a_thread_that_never_asks_whether_it_is_cancelled_accepts_nothing():
+def test_a_thread_that_has_seen_its_lost_lease_accepts_nothing():
     def handle(job):
         worker.stop()
         while not job.is_lost:
@@ -319,3 +319,24 @@ def test_an_exit_in_a_handler_releases_its_job(kind, short_waits):
 def test_a_wrong_type_names_its_argument(client, arguments, name):
     with pytest.raises(TypeError, match=f"^{name} must be"):
         client.send("t", **{"value": "", **arguments})
+
+
+def test_a_thread_that_never_asks_about_its_lease_accepts_late():
+    def handle(job):
+        worker.stop()
+        while not job._is_lost:
+            threading.Event().wait(0.005)
+
+    with working(handle, almadia) as (script, worker):
+        assert settled_after_a_loss(script) == ["ACCEPT a"]
+
+
+def test_a_cancelled_handler_rejects_nothing():
+    def handle(job):
+        worker.stop()
+        hanging(almadia, queue.SimpleQueue())(job)
+        job.reject("cancelled")
+
+    with working(handle, almadia, stop_timeout=0) as (script, worker):
+        script.receive(leases("a"))
+        assert script.settle({}) == ["RETURN a"]

@@ -6,7 +6,7 @@ import math
 from typing import Any, Callable, Iterable
 
 from . import errors
-from ._checkpoints import Checkpoints
+from ._checkpoints import Checkpoint, Checkpoints
 from ._connection import LOG
 from ._ledger import Ledger
 from ._owned import Chunk, Owned
@@ -97,7 +97,7 @@ class Assignment:
         self._sessions[owned.session_id], owned.end = owned, max(owned.end, assigned.high_watermark)
         if not self._has_partition_credit:
             self._say(credit=pb.ConsumeCredit(partition_session_id=owned.session_id, bytes=PARTITION_CREDIT_BYTES))
-        if owned.is_paused:
+        if owned.is_muted:
             self._say(pause=pb.ConsumePause(partition_session_ids=[owned.session_id]))
         if owned.received != start:
             self._read_from(owned, owned.received)
@@ -192,6 +192,7 @@ class Assignment:
         has_unsafe_work = owned.is_in_hand or owned.finished > owned.safe
         self._move(owned, offset)
         self.stalls.forget(owned)
+        self.regulate(owned)
         if not has_unsafe_work:
             owned.safe = owned.finished
 
@@ -212,20 +213,23 @@ class Assignment:
         self._read_from(owned, offset)
 
     def pause(self, owned: Owned, is_paused: bool) -> None:
-        """A paused partition holds no credit, because others need it."""
         owned.is_paused = is_paused
-        ids = [owned.session_id] if owned.session_id else []
-        if is_paused:
-            if ids:
-                self._say(pause=pb.ConsumePause(partition_session_ids=ids))
+        if not is_paused:
+            self.stalls.end_back_off(owned)
+        self.regulate(owned)
+
+    def regulate(self, owned: Owned) -> None:
+        """A partition that delivers nothing for long holds no credit, because others need it."""
+        was_muted, owned.is_muted = owned.is_muted, owned.is_paused or self.stalls.is_long(owned)
+        if owned.session_id and owned.is_muted and not was_muted:
+            self._say(pause=pb.ConsumePause(partition_session_ids=[owned.session_id]))
+        elif owned.session_id and was_muted and not owned.is_muted:
+            self._say(resume=pb.ConsumeResume(partition_session_ids=[owned.session_id]))
+        if owned.is_muted:
             if self._drop_unbegun(owned):
                 self._read_from(owned, owned.received)
             for chunk in self._chunks_of(owned):
                 self._free(chunk)
-        else:
-            self.stalls.end_back_off(owned)
-            if ids:
-                self._say(resume=pb.ConsumeResume(partition_session_ids=ids))
         self.line_up(owned)
 
     def release(self, owned: Owned) -> None:
@@ -236,10 +240,10 @@ class Assignment:
         """The offset to commit when its output is stored."""
         return owned.finished if self.auto_commit else owned.approved
 
-    def checkpoint(self, mark: int = 0) -> None:
+    def checkpoint(self, mark: int = 0) -> Checkpoint | None:
         """Notes the goals, which wait for the output of their work, and for all records before the mark."""
         goals = {owned: goal for owned in self.owned.values() if (goal := self.goal_of(owned)) > owned.safe}
-        self.checkpoints.add(goals, max([mark, *(owned.mark for owned in goals)]))
+        return self.checkpoints.add(goals, max([mark, *(owned.mark for owned in goals)]))
 
     def has_unconfirmed(self) -> bool:
         return any(owned.committed < self.goal_of(owned) and not owned.refusal for owned in self.owned.values())

@@ -1,9 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """The records of a producer that are not acknowledged, and its failures that nobody has seen."""
 
-from ._batch import Batch
+import asyncio
+import contextlib
+from typing import Any, Iterator
+
+from . import errors
+from ._batch import Batch, SendTask
 from ._connection import LOG, Connection
+from ._ledger import SENDER
 from ._records import Compression, check_compression
+from .errors import AlmadiaError
 
 # Python needs about this much for a record beside its bytes.
 RECORD_OVERHEAD_BYTES = 64
@@ -44,14 +51,40 @@ class Backlog:
         count = sum(len(batch.records) for batch in batches)
         cause = batches[0].error and batches[0].error.__cause__
         LOG.error("%s for %r failed: %s", "A record" if count == 1 else f"{count} records", topic, batches[0].error, exc_info=cause)
-        unseen = [batch for batch in self._failed if not batch.is_seen()] + batches
-        self._failed = sorted(unseen, key=lambda batch: (batch.is_awaited(), not batch.is_in_doubt))[:UNSEEN_FAILURES_MAX]
         if not is_alone and not self._is_shared:
             self._is_halted = True
         for batch in batches:
             batch.is_alone = is_alone
-            self._ledger.note_failure(batch)
+            self._note_failure(batch)
             self._settle(batch)
+
+    def _note_failure(self, batch: Batch) -> None:
+        self._ledger.note_failure(batch)
+        self._failed.append(batch)
+        # Tasks fail by the thousand, so the list is not sorted for each.
+        if len(self._failed) >= 2 * UNSEEN_FAILURES_MAX or not isinstance(batch, SendTask):
+            unseen = [each for each in self._failed if each is batch or not each.is_seen()]
+            self._failed = sorted(unseen, key=lambda each: (each.is_awaited(), not each.is_in_doubt))[:UNSEEN_FAILURES_MAX]
+
+    @contextlib.contextmanager
+    def _sending_in(self, task: asyncio.Task[Any]) -> Iterator[None]:
+        """Enters the task as a record, which fails if its `send` does."""
+        send, ledger, sender = SendTask(task, self), self._ledger, SENDER.get()
+        with self._lock:
+            send.numbers, ledger.unsettled[send] = [ledger.mark], None
+            send.senders = {ledger.mark: sender} if sender and sender.is_running else {}
+            ledger.task_mark = ledger.mark = ledger.mark + 1
+        try:
+            yield
+        except Exception as error:
+            send.error = error if isinstance(error, AlmadiaError) else errors.make(repr(error), "INVALID_ARGUMENT", outcome="NOT_APPLIED")
+            raise
+        finally:
+            with self._lock:
+                if send.error:
+                    self._note_failure(send)
+                ledger.unsettled.pop(send, None)
+            send.done.set_result(None)
 
     def _raise_failure(self, *, is_for_send: bool = False) -> None:
         due = [batch for batch in self._failed if not (is_for_send and batch.is_alone)]

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A producer's batches, and what a program learns of each record."""
 
+import asyncio
 from concurrent.futures import Future
 from typing import Any, Generator, NamedTuple, Sequence
 
@@ -42,14 +43,26 @@ class Duplicate(Stored):
         return f"Stored(partition={self.partition}, offset={self.offset}, is_duplicate=True)"
 
 
+class Sender:
+    """Stands for a job, or for a turn of a consumer's handler, in the batches. Those must not keep its input alive."""
+
+    is_running = True
+    """A task can outlive the handler that has created it. Its records are then of no known sender."""
+    repeated_mark = 0
+    """The input of its records below this mark comes again, so their failures need no report."""
+
+    def __init__(self, consumer: "Sender | None" = None, partition: object = None) -> None:
+        self.consumer, self.partition = consumer, partition
+
+
 class Batch:
     def __init__(self, partition: int | None, deadline: float) -> None:
         self.partition, self.deadline = partition, deadline
         self.records: list[bytes] = []
         self.numbers: list[int] = []
         """The ledger's number of each record."""
-        self.jobs: dict[int, object] = {}
-        """By a record's number: the job whose handler has queued it."""
+        self.senders: dict[int, Sender] = {}
+        """By a record's number: whose handler has queued it."""
         self.awaited: set[int] = set()
         """The numbers of the records for which the program waits, or has waited to the end."""
         self.bytes = self.id = self.first_sequence = 0
@@ -73,17 +86,22 @@ class Batch:
         for heir, indexes in zip(self.heirs, groups):
             heir.records, heir.is_spread = [self.records[index] for index in indexes], self.is_spread
             heir.bytes = sum(map(len, heir.records))
-            heir.numbers, heir.jobs, heir.awaited = [self.numbers[index] for index in indexes], self.jobs, self.awaited
+            heir.numbers, heir.senders, heir.awaited = [self.numbers[index] for index in indexes], self.senders, self.awaited
             self._moved.update((index, (heir, at)) for at, index in enumerate(indexes))
         self.records, self.bytes = [], 0
         return self.heirs
 
-    def is_awaited(self) -> bool:
-        return self.awaited.issuperset(self.numbers)
+    def is_awaited(self, numbers: Sequence[int] | None = None) -> bool:
+        """Whether the program waits for these of its records, or for all."""
+        return self.awaited.issuperset(self.numbers if numbers is None else numbers)
 
     def is_seen(self) -> bool:
-        """Whether the program knows that each of its records has failed."""
-        return self.is_reported or self.is_awaited()
+        """Whether the program knows that each of its records has failed, or need not know it."""
+        return self.is_reported or self.is_awaited([number for number in self.numbers if not self._is_repeated(number)])
+
+    def _is_repeated(self, number: int) -> bool:
+        sender = self.senders.get(number)
+        return sender is not None and number < (sender.consumer or sender).repeated_mark
 
     def ended(self) -> Steps[None]:
         # After a fork, a batch of the parent has an error and is never done.
@@ -117,6 +135,18 @@ class Batch:
             for part in self.results for kind in [Duplicate if part.outcome == WRITE_OUTCOME_DUPLICATE else Stored]
             for at, record in enumerate(part.record_indexes or range(part.record_count))}
         return self._places[index]
+
+
+class SendTask(Batch):
+    """Stands for the record of an asyncio task that only awaits `send`. The program waits for that record only if it awaits the task."""
+
+    def __init__(self, task: asyncio.Task[Any], producer: object) -> None:
+        super().__init__(None, 0)
+        self.task, self.producer, self.is_alone = task, producer, True
+
+    def is_awaited(self, numbers: Sequence[int] | None = None) -> bool:
+        # asyncio has no public sign that an exception was retrieved. This one decides whether it logs the exception.
+        return (numbers is not None and not numbers) or (self.task.done() and not getattr(self.task, "_log_traceback", True))
 
 
 class Delivery:

@@ -183,10 +183,12 @@ class ClientCore:
 
     def _flush(self) -> Steps[None]:
         """Waits until all records sent so far are stored, by any producer. Raises a failure that nobody has seen, once."""
-        return _run_all(child._flush() for child in list(self._connection.children) if isinstance(child, ProducerCore))
+        yield from self._connection.ledger.tasks_ended()
+        yield from _run_all(child._flush() for child in list(self._connection.children) if isinstance(child, ProducerCore))
 
     def _close(self) -> Steps[None]:
         """Closes the workers and consumers, which commit and leave. Then flushes the producers, and closes the connections."""
+        self._connection.ledger.check_lock()
         try:
             yield from _run_all(self._closings())
         finally:
@@ -200,6 +202,8 @@ class ClientCore:
         # Running handlers may still use the later kinds, and create them.
         kinds: tuple[Any, ...] = WorkerCore, MemberHandle, ReaderCore, ProducerCore
         for kind in kinds:
+            if kind is ProducerCore:
+                yield self._connection.ledger.tasks_ended()
             yield from (child._close() for child in list(children) if isinstance(child, kind))
 
 

@@ -27,6 +27,10 @@ class Commits(Hand):
         self._commit_time = 0.0
         self._concurrency = 1
         self._is_attending = self._is_closing = self._is_closed = False
+        self._is_taken_back = False
+        """Whether a close has taken back the record or batch in hand, on which a loop may still work."""
+        self._is_committing = False
+        """Whether results are on their way to a commit. Another commit would take their offsets without them."""
 
     def _new_results(self) -> Staging:
         return Staging(self._connection, BeginTransactionRequest(group=self._group), self._compression)
@@ -38,34 +42,47 @@ class Commits(Hand):
             self._member.commit(mark)
             return
         with self._lock:
-            if self._generation != self._member.generation:
+            if self._generation != self._member.generation or self._is_committing:
                 return
             if not any(owned.session_id and owned.finished > owned.sent for owned in self._assignment.owned.values()):
                 self._assignment.commit()
                 return
+            self._is_committing = True
+        try:
+            yield from self._commit_results()
+        finally:
+            self._is_committing = False
+
+    def _commit_results(self) -> Steps[None]:
         if failure := (yield from self._assignment.checkpoints.settled()):
             self._member.start_over()
             raise failure.report()
-        results, self._results = self._results, self._new_results()
+        with self._lock:
+            results, self._results, offsets, generation = self._results, self._new_results(), self._finished(), self._generation
         handle = yield from self._or_start_over(results.flush())
         with self._lock:
-            if self._generation == self._member.generation:
-                for owned in self._assignment.owned.values():
-                    owned.safe = owned.finished
+            if generation == self._member.generation:
+                for owned, offset in offsets.items():
+                    owned.safe = offset
                 self._assignment.commit(transaction=handle, receipts=results.receipts, record_count=results.record_count)
 
     def _or_start_over(self, steps: Steps[Any]) -> Steps[Any]:
-        """If results may be missing, their offsets must not be committed."""
+        """If results may be missing, their offsets must not be committed. After an outage their records come again."""
         try:
             return (yield from steps)
-        except BaseException:
+        except BaseException as error:
             self._member.start_over()
-            raise
+            if not (isinstance(error, errors.AlmadiaError) and error.is_temporary):
+                raise
+            LOG.warning("The results of group %r could not be staged, so their records come again: %s", self._group, error)
+            return None
 
     def _send(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
               timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None,
               deliver_at: datetime.datetime | None = None) -> Steps[None]:
         """Writes a result of the record or batch in hand. It counts if and only if that offset is committed."""
+        if self._is_taken_back:
+            return
         if not self._exactly_once or (self._record is None and not self._batch):
             raise ValueError("send needs a consumer with exactly_once=True, and a record that is not committed yet")
         if record_id or delay is not None or deliver_at is not None:

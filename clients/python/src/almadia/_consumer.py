@@ -1,20 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """The program's side of a member of a consumer group: its loops, handlers and callbacks."""
 
+import asyncio
 import datetime
 import fnmatch
 import inspect
 import math
 import operator
 import socket
+import threading
 import time
 from typing import Awaitable, Callable, Sequence, TypeGuard
 
 from . import errors
-from ._batch import Delivery, Stored
+from ._batch import Delivery, Sender, Stored
 from ._commits import Commits
 from ._connection import LOG, Connection
 from ._hand import HANDLED
+from ._ledger import SENDER
 from ._member_handle import MemberHandle
 from ._membership import CLOSE_SECONDS, RESUME_SECONDS, Membership
 from ._options import seconds_of
@@ -38,6 +41,8 @@ Handler = Callable[[Record], object]
 
 
 class ConsumerCore(Commits):
+    _is_async = False
+
     def __init__(self, connection: Connection, group: str, topics: str | Sequence[str], *, start: Start = "earliest",
                  exactly_once: bool = False, member_id: str = "", skip_lost: bool = False, idle_timeout: float | None = None,
                  on_assign: Listener | None = None, on_revoke: Listener | None = None, compression: Compression = "none",
@@ -70,6 +75,9 @@ class ConsumerCore(Commits):
         self._handlers = 0
         """How many handler calls run."""
         self._is_stopped = self._is_halted = self._is_cancelled = self._has_looped = self._has_batches = False
+        self._reader_id = 0
+        """The thread that has last asked for records."""
+        self._member.needs_close = exactly_once or on_revoke is not None
         self._handle = MemberHandle(connection, self, self._member)
 
     @property
@@ -189,7 +197,7 @@ class ConsumerCore(Commits):
         with self._lock:
             self._member.is_serving, self._wake_time = False, math.inf
             for owned in self._assignment.stalls.end_all_back_offs():
-                self._assignment.line_up(owned)
+                self._assignment.regulate(owned)
 
     def _serve(self, handler: Handler) -> Steps[None]:
         """One of the threads or tasks of `run`. When one of them ends, the others end after their records."""
@@ -202,7 +210,7 @@ class ConsumerCore(Commits):
 
     def _hold(self) -> Chunk | None:
         for owned in self._assignment.stalls.end_due_back_offs(time.monotonic()):
-            self._assignment.line_up(owned)
+            self._assignment.regulate(owned)
         self._wake_time = self._assignment.stalls.next_retry_time()
         chunk = self._assignment.take()
         self._handlers += chunk is not None
@@ -212,6 +220,7 @@ class ConsumerCore(Commits):
         """A turn ends at each tick, so that all partitions get theirs."""
         owned, member, ledger, tick = chunk.owned, self._member, self._ledger, self._member.ticks
         record, failure, has_advanced = None, None, False
+        SENDER.set(sender := Sender(member.sender, owned.source))
         try:
             while (owned.is_wanted and not (chunk.is_dropped or self._is_stopped or self._is_halted) and tick == member.ticks
                    and (record := next(chunk.records, None)) is not None):
@@ -227,6 +236,7 @@ class ConsumerCore(Commits):
             failure = error
         finally:
             HANDLED.set(None)
+            sender.is_running = False
             with self._lock:
                 self._handlers -= 1
                 owned.handled, owned.is_rewound, stalls = None, False, self._assignment.stalls
@@ -239,6 +249,7 @@ class ConsumerCore(Commits):
                 else:
                     self._is_halted |= record is not None
                 self._put_back(chunk, record)
+                self._assignment.regulate(owned)
             member.alert()
         if failure is not None and record is None:  # It is not the handler's.
             raise failure
@@ -258,7 +269,8 @@ class ConsumerCore(Commits):
     def _repeat(self, advance: Callable[[], T | None]) -> Steps[T | None]:
         """Runs the callbacks and commits that are due, until `advance` has a result or the loop is over."""
         self._check_not_inherited()
-        member = self._member
+        member, self._reader_id = self._member, threading.get_ident()
+        member.event_loop = asyncio.get_running_loop() if self._is_async else None
         with self._lock:
             if self._chunk:
                 self._put_back(self._chunk, self._record)
@@ -276,7 +288,7 @@ class ConsumerCore(Commits):
                 self._raise_output_failure()
                 if self._assignment.failures:
                     raise self._assignment.failures.popleft()
-                if (result := advance()) is not None:
+                if not self._is_stopped and (result := advance()) is not None:
                     return result
             yield from self._send_commit()
             if (yield from self._has_idled_out()):
@@ -383,6 +395,7 @@ class ConsumerCore(Commits):
         """Commits what is processed. Unless the member id is stable, it leaves the group, so that other members take over at once."""
         if self._is_inherited or self._is_closed:
             return
+        self._ledger.check_lock()
         self.stop()
         start = time.monotonic()
         yield from self._await_handlers(start + HANDLERS_SECONDS)
@@ -390,6 +403,11 @@ class ConsumerCore(Commits):
             if self._is_closed:  # Another thread or task was faster.
                 return
             self._is_closed, self._member.is_serving, rewinds = True, False, self._member.rewinds
+            self._member.needs_close = False
+            self._is_taken_back = self._exactly_once and (self._record is not None or bool(self._batch))
+            # Another thread may finish its record at any moment, and no lock ties that record's offset to its results.
+            if self._is_taken_back and self._reader_id != threading.get_ident():
+                self._member.start_over()
         try:
             # The program may have failed at the record in hand, so a commit in on_revoke must not count it.
             self._take_back()

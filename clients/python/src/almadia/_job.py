@@ -5,7 +5,8 @@ import inspect
 import math
 from typing import Callable
 
-from ._ledger import RUNNING_JOB, Sender
+from ._batch import Sender
+from ._ledger import SENDER
 from ._options import strict
 from ._queue import REASON_CHARACTERS_MAX, LeasedRecord, settlement
 from .v1 import queue_service_pb2 as pb
@@ -18,21 +19,28 @@ class Job(LeasedRecord):
     _has_ended = _has_timed_out = False
     _is_abandoned = False
     """Whether the worker no longer waits for its handler."""
+    _was_told = False
+    """Whether the handler knows of its lost lease. If it does not, it completes its work, and a late accept may still count."""
     _start_time = _cancel_time = _give_up_time = math.inf
 
     @property
     def is_lost(self) -> bool:
         """Whether a renewal was refused. Another worker may have the record then."""
+        self._was_told |= self._is_lost
+        return self._is_lost
+
+    @property
+    def _is_lost(self) -> bool:
         return self.error is not None and self.error.reason == "LEASE_LOST"
 
     @property
     def cancelled(self) -> bool:
-        """Whether the handler should end now: the lease is lost, or job_timeout or stop_timeout has passed. The job is not accepted."""
-        return self._is_cancelled
+        """Whether the handler should end now: the lease is lost, or job_timeout or stop_timeout has passed. The job then comes again."""
+        return self._is_out_of_time or self.is_lost
 
     @property
-    def _is_cancelled(self) -> bool:
-        return self._is_out_of_time or self.is_lost
+    def _may_be_unfinished(self) -> bool:
+        return self._is_out_of_time or self._was_told
 
     @property
     def _is_out_of_time(self) -> bool:
@@ -58,7 +66,7 @@ class Job(LeasedRecord):
 
     def _run(self, handler: Callable[["Job"], object]) -> object:
         self._sender = Sender()
-        RUNNING_JOB.set(self._sender)
+        SENDER.set(self._sender)
         return handler(self)
 
     def _choose(self, choice: pb.Settlement) -> None:

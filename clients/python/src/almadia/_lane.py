@@ -12,9 +12,8 @@ from typing import Callable, Sequence
 
 from . import errors
 from ._backlog import Backlog
-from ._batch import Batch, Delivery
+from ._batch import Batch, Delivery, Sender
 from ._connection import LOG, SLOW_SECONDS, Outage, Stream, pause_after
-from ._ledger import Sender
 from ._records import batch_of
 from ._steps import Steps, run
 from .errors import AlmadiaError
@@ -67,7 +66,7 @@ class Lane:
         self.partitions = self.max_batch_bytes = self._batch_bytes = 0
         threading.Thread(target=self._run, name="almadia-producer", daemon=True).start()
 
-    def add(self, record: bytes, partition: int | None, job: Sender | None) -> Delivery:
+    def add(self, record: bytes, partition: int | None, sender: Sender | None) -> Delivery:
         batch = self._filling.get(partition)
         if batch is None or batch.bytes + len(record) > self._batch_bytes:
             batch = self._begin_batch(record, partition)
@@ -75,8 +74,8 @@ class Lane:
         batch.bytes += len(record)
         batch.numbers.append(number := self._ledger.mark)
         self._ledger.mark = number + 1
-        if job is not None and job.is_running:
-            batch.jobs[number] = job
+        if sender is not None and sender.is_running:
+            batch.senders[number] = sender
         return Delivery(batch, len(batch.records) - 1)
 
     def hurry(self, deadline: float) -> None:

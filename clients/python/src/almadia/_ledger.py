@@ -8,24 +8,18 @@ import threading
 from typing import NamedTuple, Sequence
 
 from . import _process, errors
-from ._batch import Batch
-from ._steps import Steps
+from ._batch import Batch, Sender, SendTask
+from ._steps import Steps, Wait
 from .errors import AlmadiaError
 
 # Beyond these limits, the oldest failures are merged into one range, in which every record counts as failed.
 FAILED_BATCHES_MAX = 1000
 FAILED_RECORDS_MAX = 500_000
+# Other threads hold the lock for milliseconds.
+LOCK_SECONDS = 5
 
-
-class Sender:
-    """Stands for a job in the batches, which must not keep the job's record alive."""
-
-    is_running = True
-    """A task can outlive the handler that has created it. Its records are then of no known job."""
-
-
-RUNNING_JOB: contextvars.ContextVar[Sender | None] = contextvars.ContextVar("almadia_job", default=None)
-"""The job whose handler runs in this thread or task."""
+SENDER: contextvars.ContextVar[Sender | None] = contextvars.ContextVar("almadia_sender", default=None)
+"""Whose handler runs in this thread or task."""
 
 
 class OutputFailure(NamedTuple):
@@ -36,6 +30,10 @@ class OutputFailure(NamedTuple):
     def error(self) -> AlmadiaError:
         cause = self.cause
         return errors.copy_of(cause, f"An output record was not stored, so its input comes again: {cause.message}", failed_output="true")
+
+    def senders(self) -> set[Sender | None]:
+        """Whose handlers have sent them. None stands for all other code."""
+        return {batch.senders.get(number) for batch in self.batches for number in batch.numbers if not batch.is_awaited([number])} or {None}
 
     def report(self) -> AlmadiaError:
         """The program gets this error, so `flush` and `close` need not raise it again."""
@@ -50,17 +48,40 @@ class Ledger:
     def __init__(self) -> None:
         self.mark = 0
         """The number of the next record. So a mark covers all records that were queued before it was read."""
+        self.task_mark = 0
+        """The mark after the last `SendTask`."""
         self.reset()
         _process.ledgers.add(self)
 
     def reset(self) -> None:
         """A forked child does not answer for the records of its parent."""
-        self.lock = threading.Lock()
+        self._locks: dict[None, threading.Lock] = {}
         self.unsettled: dict[Batch, None] = {}
         self._failed: collections.deque[Batch] = collections.deque()
         self._failed_records = self._failed_mark = 0
         self._merged: tuple[int, int, AlmadiaError] | None = None
         """The marks around the failures that are no longer kept, and the last of their errors."""
+
+    @property
+    def lock(self) -> threading.Lock:
+        """It is made at its first use, because gevent may patch the threads only after the client was created."""
+        return self._locks.get(None) or self._locks.setdefault(None, threading.Lock())
+
+    def check_lock(self) -> None:
+        """Refuses a wait in a signal handler that has interrupted the lock's holder."""
+        if not self.lock.acquire(timeout=LOCK_SECONDS):
+            raise ValueError("flush and close would wait for the call that a signal has interrupted: use sys.exit() in signal handlers")
+        self.lock.release()
+
+    def tasks_ended(self, producer: object = None) -> Steps[None]:
+        """Lets the tasks that the program has created begin, and waits for those that send, with this producer or with any."""
+        self.check_lock()
+        yield Wait(None, 0)
+        with self.lock:
+            sends = [each for each in self.unsettled if isinstance(each, SendTask) and producer in (None, each.producer)]
+        for send in sends:
+            if send.task.get_loop().is_running():
+                yield from send.ended()
 
     def note_failure(self, batch: Batch) -> None:
         """The caller holds the lock."""
@@ -85,7 +106,7 @@ class Ledger:
         if start >= min(end, self._failed_mark):
             return None
         with self.lock:
-            batches = [batch for batch in self._failed if not batch.awaited.issuperset(_numbers_of(batch, start, end, job))]
+            batches = [batch for batch in self._failed if not batch.is_awaited(_numbers_of(batch, start, end, job))]
             if batches and (error := batches[0].error):
                 return OutputFailure(error, batches)
             if self._merged and self._merged[0] < end and start < self._merged[1]:
@@ -104,4 +125,4 @@ def _numbers_of(batch: Batch, start: int, end: int, job: Sender | None) -> Seque
     if not numbers or numbers[0] >= end or numbers[-1] < start:
         return ()
     numbers = numbers[bisect.bisect_left(numbers, start):bisect.bisect_left(numbers, end)]
-    return [number for number in numbers if batch.jobs.get(number, job) is job] if job and batch.jobs else numbers
+    return [number for number in numbers if batch.senders.get(number, job) is job] if job and batch.senders else numbers

@@ -10,15 +10,23 @@ from ._steps import Steps
 
 
 class MemberHandle:
-    """It refers to the consumer weakly. So a consumer that the program has dropped commits, and leaves its group."""
+    """It refers to the consumer weakly. So a consumer that the program has dropped commits, and leaves its group.
+
+    A consumer that needs its close is kept for that of the client, until the client creates another member of its group.
+    """
 
     def __init__(self, connection: Connection, consumer: Source, member: Membership) -> None:
         self._children, self._consumer, self._member = connection.children, weakref.ref(consumer), member
+        self._kept = consumer if member.needs_close else None
+        for other in list(self._children):
+            if isinstance(other, MemberHandle) and other._member.opening.group == member.opening.group:
+                other._kept = None
         self._children.add(self)
         weakref.finalize(consumer, member.abandon, self.unregister).atexit = False
 
     def unregister(self) -> None:
         self._children.discard(self)
+        self._kept = None
 
     def stop(self) -> None:
         if consumer := self._consumer():

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Keeps a consumer in its group, from a thread of its own. So a slow record costs it no partition."""
 
+import asyncio
+import contextlib
 import gc
 import math
 import threading
@@ -10,7 +12,8 @@ from typing import Any, Callable
 
 from . import errors
 from ._assignment import CREDIT_BYTES, PARTITION_CREDIT_BYTES, Assignment
-from ._batch import Batch
+from ._batch import Batch, Sender
+from ._checkpoints import Checkpoint
 from ._connection import ATTEMPT_SECONDS, LOG, Connection, Stream
 from ._ledger import OutputFailure
 from ._link import Link
@@ -25,8 +28,8 @@ PROGRESS_MS = 1500
 SILENCE_SECONDS = 4.5
 # A partition that a new stream has not brought back after this time has gone to another member.
 RESUME_SECONDS = 5.0
-# A supervisor does not wait much longer for a stop.
-CLOSE_SECONDS = 30.0
+# A supervisor waits 30 s for a stop.
+CLOSE_SECONDS = 24.0
 # A consumer that has gone unread may have been dropped in a reference cycle. The garbage collector is run after these times, doubling.
 COLLECT_SECONDS_MIN = 5.0
 COLLECT_SECONDS_MAX = 80.0
@@ -45,12 +48,18 @@ class Membership(Link):
         self.assignment = Assignment(opening.group, auto_commit, connection.ledger, self._say)
         self.is_serving = False
         """Whether `run` calls handlers. A failure then leads to a back-off, and is not raised."""
+        self.sender = Sender()
+        """Stands for all turns of those handlers."""
+        self.event_loop: asyncio.AbstractEventLoop | None = None
+        """That of an asyncio program."""
         self.rewinds = 0
         """Counts the returns to the safe offsets."""
         self.output_failure: OutputFailure | None = None
         """The cause of the last one."""
         self.must_raise = False
         """Whether the program's next call must raise it."""
+        self.needs_close = False
+        """Whether its close has work that only the consumer can do: on_revoke, or the commit of its results."""
         self.wants_attention = False
         """Asks the program's loop to leave its fast path after the present record."""
         self.generation = 0
@@ -102,7 +111,18 @@ class Membership(Link):
     def commit(self, mark: int = 0) -> None:
         """Commits the finished work once its output, and all records before the mark, are stored. It does not wait."""
         with self.lock:
-            self.assignment.checkpoint(mark)
+            checkpoint = self.assignment.checkpoint(mark)
+            if checkpoint and (loop := self.event_loop) and loop.is_running():
+                checkpoint.holds.append(loop)
+                with contextlib.suppress(RuntimeError):  # The loop has just ended.
+                    loop.call_soon_threadsafe(self._cover_tasks, checkpoint, loop)
+            self._commit_stored()
+
+    def _cover_tasks(self, checkpoint: Checkpoint, loop: asyncio.AbstractEventLoop) -> None:
+        """The event loop has begun all tasks that the checkpoint's work has created."""
+        with self.lock:
+            checkpoint.mark = max(checkpoint.mark, self._connection.ledger.task_mark)
+            checkpoint.holds.remove(loop)
             self._commit_stored()
 
     def _commit_stored(self) -> None:
@@ -118,9 +138,14 @@ class Membership(Link):
         void = self.assignment.rewind()
         self.output_failure, self.rewinds = failure, self.rewinds + 1
         if self.is_serving:
-            self.assignment.stalls.note_failed_output(void, failure.error(), time.monotonic())
+            # The other partitions only repeat their work, unless nobody knows whose record has failed.
+            blamed = {sender.partition if sender and sender.consumer is self.sender else None for sender in failure.senders()}
+            failing = [owned for owned in void if None in blamed or owned.source in blamed]
+            self.assignment.stalls.note_failed_output(failing, failure.error(), time.monotonic())
+            self.sender.repeated_mark = self._connection.ledger.mark
             for owned in void:
                 owned.is_rewound = owned.is_in_hand
+                self.assignment.regulate(owned)
         else:
             self.must_raise = True
         self.alert()
@@ -134,7 +159,10 @@ class Membership(Link):
             on_end()
 
     def _wind_down(self) -> None:
-        # Exactly once, the results that were not committed are gone with the consumer.
+        if self.needs_close:
+            self.needs_close = False
+            LOG.warning("A consumer of group %r was dropped without close(), so it neither runs on_revoke nor commits its last results",
+                        self.opening.group)
         if not self.is_exactly_once:
             self.commit()
         if self.is_exactly_once or not self.assignment.has_unconfirmed() or time.monotonic() >= self._abandon_deadline:

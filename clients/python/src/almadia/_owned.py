@@ -81,6 +81,8 @@ class Owned:
         """Whether on_assign and on_revoke have begun."""
         self.is_open = False
         """Whether on_assign has ended."""
+        self.is_muted = False
+        """Whether the broker was told to send no records, for a pause or a long back-off."""
         self.is_revoking = self.is_gone = self.is_paused = self.is_caught_up = self.is_backing_off = False
 
     def finish(self, next_offset: int, mark: int) -> None:

@@ -145,10 +145,22 @@ def _before_threads_end() -> None:
     """multiprocessing runs no atexit functions, and from Python 3.12 those cannot start the threads of a new stream."""
     for producer in list(producers):
         producer._drain()
+    # A forked child of multiprocessing is about to call os._exit, unless it has threads to wait for.
+    module = sys.modules.get("multiprocessing")
+    if module and module.parent_process() and module.get_start_method(allow_none=True) != "spawn":
+        if all(thread.daemon or thread is threading.current_thread() for thread in threading.enumerate()) and _close_producers():
+            _exit_at_once()
 
 
 def _at_exit() -> None:
     """It is registered at the import, so the program's own atexit functions can still send."""
+    # After an uncaught exception, the exit code shows a failure already.
+    if _close_producers() and not hasattr(sys, "last_value"):
+        _fail_exit()
+
+
+def _close_producers() -> bool:
+    """Returns whether one has failed."""
     has_failed = False
     for producer in list(producers):
         try:
@@ -158,9 +170,7 @@ def _at_exit() -> None:
             logging.getLogger("almadia").error("The program ends with records that may not be stored: %s", str(error) or repr(error))
             if not isinstance(error, Exception):  # Ctrl-C has ended the wait.
                 break
-    # After an uncaught exception, the exit code shows a failure already.
-    if has_failed and not hasattr(sys, "last_value"):
-        _fail_exit()
+    return has_failed
 
 
 def _fail_exit() -> None:
@@ -170,9 +180,13 @@ def _fail_exit() -> None:
         library = ctypes.CDLL(None)
         library["__cxa_atexit"](library["_exit"], ctypes.c_void_p(1), None)
     except (AttributeError, ImportError, OSError, TypeError):  # Windows has no such library.
-        for stream in filter(None, (sys.stdout, sys.stderr)):
-            stream.flush()
-        os._exit(1)
+        _exit_at_once()
+
+
+def _exit_at_once() -> None:
+    for stream in filter(None, (sys.stdout, sys.stderr)):
+        stream.flush()
+    os._exit(1)
 
 
 if hasattr(os, "register_at_fork"):

@@ -10,10 +10,10 @@ from concurrent.futures import Future
 
 from . import _process, errors
 from ._backlog import RECORD_OVERHEAD_BYTES, Backlog
-from ._batch import Delivery
+from ._batch import Delivery, Sender
 from ._connection import Connection
 from ._lane import Lane
-from ._ledger import RUNNING_JOB, Sender
+from ._ledger import SENDER
 from ._records import Compression
 from ._steps import Completion, Steps, Wait, run
 from .errors import AlmadiaError
@@ -36,11 +36,13 @@ class ProducerHandle:
 
     def _flush(self) -> Steps[None]:
         """Waits until all records sent so far are stored, or raises the first error that no `result()` has shown."""
-        return self._core._flush()
+        yield from self._core._ledger.tasks_ended(self._core)
+        yield from self._core._flush()
 
     def _close(self) -> Steps[None]:
         """Flushes, and ends the streams."""
-        return self._core._close()
+        yield from self._core._ledger.tasks_ended(self._core)
+        yield from self._core._close()
 
 
 def _forget_dropped(connection: Connection) -> None:
@@ -62,7 +64,7 @@ class Waiter:
     """A record whose `send` waits for a stream, for room, for the topic's rules, or for an earlier waiter."""
     record: bytes
     partition: int | None
-    job: Sender | None
+    sender: Sender | None
     deadline: float
     is_checked: bool
     has_waited: bool = False
@@ -89,14 +91,14 @@ class ProducerCore(Backlog):
             if (lane is None or self._is_halted or not lane.max_batch_bytes or self._buffered_bytes >= BUFFER_BYTES
                     or (self._waiters and route in self._waiters)):
                 return None
-            delivery = lane.add(record, partition, RUNNING_JOB.get())
+            delivery = lane.add(record, partition, SENDER.get())
             self._buffered_bytes += len(record) + RECORD_OVERHEAD_BYTES
             return delivery
 
     def _send(self, topic: str, record: bytes, partition: int | None, has_key: bool, has_id: bool, due_ms: int | None) -> Steps[Delivery]:
         """Queues a record that must wait, or be checked. All waits and the record itself share one deadline."""
         deadline, route = time.monotonic() + self._connection.timeout, (topic, has_key and partition is None)
-        waiter = Waiter(record, partition, RUNNING_JOB.get(), deadline, is_checked=not has_id and due_ms is None)
+        waiter = Waiter(record, partition, SENDER.get(), deadline, is_checked=not has_id and due_ms is None)
         with self._lock:
             self._waiters.setdefault(route, collections.OrderedDict())[waiter] = None
         try:
@@ -135,7 +137,7 @@ class ProducerCore(Backlog):
                 return waiter.queued
             del waiters[waiter]
             try:
-                delivery = lane.add(waiter.record, waiter.partition, waiter.job)
+                delivery = lane.add(waiter.record, waiter.partition, waiter.sender)
             except (AlmadiaError, TypeError) as error:
                 waiter.queued.set_exception(error)
                 continue

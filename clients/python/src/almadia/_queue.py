@@ -7,8 +7,9 @@ import time
 from typing import Callable, Collection, Sequence
 
 from . import errors
+from ._batch import Sender
 from ._connection import LOG, SLOW_SECONDS, Connection, Outage, pause_after
-from ._ledger import Ledger, Sender
+from ._ledger import Ledger
 from ._records import Record
 from ._rules import RETENTION_ADVICE
 from ._steps import Steps, Wait
@@ -22,6 +23,7 @@ DELAY_SECONDS_MAX = 7 * 86_400
 REASON_CHARACTERS_MAX = 1000
 
 ADVICE_SECONDS = 60
+SETTLE_SECONDS_MIN = 2.0
 # After these, the job never comes again. So they wait for its output.
 FINAL_ACTIONS = (pb.SETTLE_ACTION_ACCEPT, pb.SETTLE_ACTION_REJECT)
 
@@ -50,7 +52,7 @@ class LeasedRecord(Record):
         """Its output is queued after this mark."""
 
     @property
-    def _is_cancelled(self) -> bool:
+    def _may_be_unfinished(self) -> bool:
         return False
 
     def _name(self) -> str:
@@ -103,7 +105,8 @@ class QueueCore:
         A call that settles tries all its records, sets the `error` of each, and raises the first error.
         """
         self._connection, self.group, self.topic = connection, group, topic
-        self._advice_time = -math.inf
+        self._advice_time, self._settle_seconds = -math.inf, math.inf
+        """`_settle_seconds`: a silent broker gets so long, so that a renewal can reach another one within its lease."""
         self._is_quiet = self._has_warned_of_postpone = False
 
     def _receive(self, max_records: int = 1, *, wait: float = 20) -> Steps[list[LeasedRecord]]:
@@ -141,6 +144,8 @@ class QueueCore:
         request.group, request.topic, request.max_wait_ms = self.group, self.topic, int(wait * 1000)
         answer = yield from self._connection.call("QueueService/Receive", request, pb.ReceiveResponse, wait=wait, is_quiet=self._is_quiet,
                                                   may_retry=may_retry)
+        if answer.records:
+            self._settle_seconds = max(SETTLE_SECONDS_MIN, answer.lease_ms / 3000)
         for loss in answer.losses:
             LOG.warning("Queue group %r has lost %d records of %s/%d: they were removed unfinished, between offsets %d and %d",
                         self.group, loss.lost_records, self.topic, loss.partition, loss.from_offset, loss.next_offset - 1)
@@ -194,8 +199,8 @@ class QueueCore:
         results: list[bytes | AlmadiaError]
         try:
             answer = yield from self._connection.call("QueueService/Settle", request, pb.SettleResponse,
-                                                      max(0.1, deadline - time.monotonic()), is_quiet=self._is_quiet,
-                                                      may_retry=lambda *_: False)
+                                                      min(self._settle_seconds, max(0.1, deadline - time.monotonic())),
+                                                      is_quiet=self._is_quiet, may_retry=lambda *_: False)
             results = [errors.of_failure(result.failure) if result.HasField("failure") else result.receipt for result in answer.results]
         except AlmadiaError as error:
             if error.reason == "INVALID_ARGUMENT" and any(each.action == pb.SETTLE_ACTION_POSTPONE for each in settlements):

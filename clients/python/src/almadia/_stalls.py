@@ -10,6 +10,7 @@ from ._owned import Owned
 
 BACK_OFF_SECONDS_MIN = 0.1
 BACK_OFF_SECONDS_MAX = 30.0
+LONG_SECONDS = 0.5
 
 
 @dataclasses.dataclass
@@ -49,6 +50,10 @@ class Stalls:
         """A handler has returned."""
         if owned in self._back_offs and self._back_offs[owned].safe is None:
             del self._back_offs[owned]
+
+    def is_long(self, owned: Owned) -> bool:
+        """Whether it waits so long that it should give up its buffer."""
+        return owned.is_backing_off and self._back_offs[owned].seconds > LONG_SECONDS
 
     def next_retry_time(self) -> float:
         return min((each.retry_time for owned, each in self._back_offs.items() if owned.is_backing_off), default=math.inf)

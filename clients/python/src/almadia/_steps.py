@@ -52,6 +52,13 @@ async def run_async(steps: Steps[T]) -> T:
                 await (_suspend(wait) if isinstance(wait, Wait) else wait)
             except Exception as error:  # The operation may handle the failure of the program's callback.
                 wait = steps.throw(error)
+            except asyncio.CancelledError as error:
+                # A callback that has awaited a cancelled task has failed. Python 3.10 cannot tell that from a cancellation of this task.
+                if getattr(asyncio.current_task(), "cancelling", lambda: 1)():
+                    raise
+                failure = RuntimeError("it has awaited something that was cancelled")
+                failure.__cause__ = error
+                wait = steps.throw(failure)
             else:
                 wait = next(steps)
     except StopIteration as end:

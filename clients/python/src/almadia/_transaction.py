@@ -3,6 +3,7 @@
 
 import contextlib
 import datetime
+from concurrent.futures import Future
 from typing import Callable
 
 from . import errors
@@ -11,7 +12,7 @@ from ._lane import BATCH_BYTES
 from ._queue import LeasedRecord, QueueCore, await_output, settlement
 from ._records import Compression, Data, Headers, batch_of, check_compression, serialize
 from ._rules import Delay, due_ms_of
-from ._steps import Steps
+from ._steps import Steps, Wait
 from .errors import AlmadiaError
 from .v1 import transaction_service_pb2 as pb
 from .v1.producer_service_pb2 import ProduceRequest, ProduceResponse
@@ -29,6 +30,7 @@ class Staging:
         self._begun: pb.BeginTransactionResponse | None = None
         self._target: dict[str, tuple[int | None, list[bytes]]] = {}
         self._bytes = self.record_count = self._flushes = 0
+        self._last_flush: Future[None] | None = None
         self.receipts: list[bytes] = []
 
     def begin(self) -> Steps[pb.BeginTransactionResponse]:
@@ -38,11 +40,14 @@ class Staging:
 
     def add(self, topic: str, partition: int | None, record: bytes) -> Steps[None]:
         # A topic has one open batch, so its records keep their order whether or not they name partitions.
-        if self._bytes >= 4 * BATCH_BYTES or self._target.get(topic, (partition,))[0] != partition:
-            yield from self.flush()
+        is_due = self._bytes >= 4 * BATCH_BYTES or self._target.get(topic, (partition,))[0] != partition
+        flushing = self.flush() if is_due else None
+        # The record has its place before any wait, because other tasks may add records meanwhile.
         self._target.setdefault(topic, (partition, []))[1].append(record)
         self._bytes += len(record)
         self.record_count += 1
+        if flushing:
+            yield from flushing
 
     def mark(self) -> Callable[[], bool]:
         """Returns a function that removes the records added from now on. It returns False if some are staged already."""
@@ -58,12 +63,21 @@ class Staging:
 
     def flush(self) -> Steps[bytes]:
         """Returns the handle. Records of an interrupted flush lack their receipts, and record_count then fails the commit."""
-        self._flushes += 1
-        handle = (yield from self.begin()).transaction
-        targets, self._target, self._bytes = self._target, {}, 0
-        for topic, (partition, records) in targets.items():
-            yield from self._stage(ProduceRequest(topic=topic, partition=partition, transaction=handle), records)
-        return handle
+        targets, self._target, self._bytes, self._flushes = self._target, {}, 0, self._flushes + 1
+        return self._stage_in_turn(targets)
+
+    def _stage_in_turn(self, targets: dict[str, tuple[int | None, list[bytes]]]) -> Steps[bytes]:
+        earlier, ended = self._last_flush, Future[None]()
+        self._last_flush = ended
+        try:
+            if earlier and not earlier.done():
+                yield Wait(earlier)
+            handle = (yield from self.begin()).transaction
+            for topic, (partition, records) in targets.items():
+                yield from self._stage(ProduceRequest(topic=topic, partition=partition, transaction=handle), records)
+            return handle
+        finally:
+            ended.set_result(None)
 
     def _stage(self, request: ProduceRequest, records: list[bytes]) -> Steps[None]:
         if len(records) == 1 or sum(map(len, records)) <= 2 * BATCH_BYTES:
@@ -130,7 +144,7 @@ class TransactionCore:
         """Returns the receipts of the accepts. It comes last, so that an earlier abort leaves the leases as they are."""
         receipts = []
         error = yield from await_output(self._connection.ledger, self._accepted.values())
-        if any(record._is_cancelled for record in self._accepted.values()):
+        if any(record._may_be_unfinished for record in self._accepted.values()):
             error = errors.make("The job's handler was cancelled, because it ran too long or lost its lease", "ABORTED", "LEASE_LOST",
                                 outcome="NOT_APPLIED")
         if error:

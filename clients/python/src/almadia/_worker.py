@@ -152,7 +152,7 @@ class WorkerCore(abc.ABC):
         for jobs in self._running, self._storing:
             for job in [job for job, due in jobs.items() if due <= now]:
                 jobs[job] = now + job.lease_seconds / RENEWALS_PER_LEASE
-                if not job.is_lost and not job._is_committed:
+                if not job._is_lost and not job._is_committed:
                     self._submit(job, settlement(job, pb.SETTLE_ACTION_RENEW))
         return min([math.inf, *self._running.values(), *self._storing.values()])
 
@@ -304,7 +304,7 @@ class WorkerCore(abc.ABC):
         if job._sender:
             job._sender.is_running = False
         # The end of an event loop cancels all tasks. Without a stop, the handler has only awaited something that was cancelled.
-        is_cancelled = job._is_cancelled or (self._is_stopped and isinstance(error, asyncio.CancelledError))
+        is_cancelled = job._may_be_unfinished or (self._is_stopped and isinstance(error, asyncio.CancelledError))
         if error is not None and not (is_cancelled and isinstance(error, asyncio.CancelledError) and not job._has_timed_out):
             # After a time limit, the stack shows where the handler was stuck.
             LOG.warning("The %shandler failed at %s", "cancelled " * is_cancelled, job._name(), exc_info=error)
@@ -318,12 +318,14 @@ class WorkerCore(abc.ABC):
                 LOG.warning("The job at %s is released: %s", job._name(), failure.error())
                 what = settlement(job, pb.SETTLE_ACTION_RELEASE, reason_of(failure.error()))
             del self._storing[job]
+        if job._sender and what.action not in FINAL_ACTIONS and not job._is_committed:
+            job._sender.repeated_mark = self._connection.ledger.mark
         self._finish(job, what)
 
     def _settlement_of(self, job: Job, error: BaseException | None, is_cancelled: bool) -> pb.Settlement:
         if job._has_timed_out:
             return settlement(job, pb.SETTLE_ACTION_RELEASE, self._time_limit_reason())
-        if job._choice:
+        if job._choice and not (is_cancelled and job._choice.action in FINAL_ACTIONS):
             return job._choice
         if is_cancelled:
             return settlement(job, pb.SETTLE_ACTION_RETURN)
@@ -381,10 +383,10 @@ class WorkerCore(abc.ABC):
         if not is_renewal:
             self._unsettled -= 1
         # The job's own transaction may have the record. If it does not, its commit fails.
-        if job.is_lost or (error and job._is_in_transaction and error.metadata.get("cause") in ("held", "finished")):
+        if job._is_lost or (error and job._is_in_transaction and error.metadata.get("cause") in ("held", "finished")):
             return
         job.error = error
         if error:
             LOG.warning("Could not %s %s, so it may run again: %s", "renew" if is_renewal else "settle", job._name(), error)
-        if job.is_lost and job in self._running and not job._is_out_of_time:
+        if job._is_lost and job in self._running and not job._is_out_of_time:
             self._maybe_interrupt(job)

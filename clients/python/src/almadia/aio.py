@@ -3,12 +3,14 @@
 
 import abc
 import asyncio
+import contextlib
 import datetime
 import inspect
 from typing import AsyncIterator, Callable, NoReturn, TypeVar
 
 from google.protobuf.message import Message
 
+from ._backlog import Backlog
 from ._batch import Delivery, Stored
 from ._client import ClientCore, factory
 from ._connection import M
@@ -37,8 +39,14 @@ class _Sending(abc.ABC):
         """Returns when the record is stored, or raises why it is not. Concurrent calls share batches, and keep their order."""
         if unknown:
             check_keywords(self.send, unknown)
-        return await (await self.send_buffered(topic, value, key=key, headers=headers, partition=partition, timestamp_ms=timestamp_ms,
-                                               record_id=record_id, delay=delay, deliver_at=deliver_at))
+        task = asyncio.current_task()
+        is_whole_task = task is not None and getattr(task.get_coro(), "cr_code", None) is _Sending.send.__code__
+        with self._backlog()._sending_in(task) if task and is_whole_task else contextlib.nullcontext():
+            return await (await self.send_buffered(topic, value, key=key, headers=headers, partition=partition, timestamp_ms=timestamp_ms,
+                                                   record_id=record_id, delay=delay, deliver_at=deliver_at))
+
+    @abc.abstractmethod
+    def _backlog(self) -> Backlog: ...
 
     @abc.abstractmethod
     async def send_buffered(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
@@ -50,6 +58,9 @@ class _Sending(abc.ABC):
 class Producer(ProducerHandle, _Sending):
     flush = awaitable(ProducerHandle._flush)
     close = awaitable(ProducerHandle._close)
+
+    def _backlog(self) -> Backlog:
+        return self._core
 
     async def send_buffered(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
                             timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None,
@@ -102,6 +113,7 @@ class Reader(ReaderCore, _Records):
 
 
 class Consumer(ConsumerCore, _Records):
+    _is_async = True
     send = awaitable(ConsumerCore._send)
     seek = awaitable(ConsumerCore._seek)
     commit = awaitable(ConsumerCore._commit)
@@ -191,7 +203,8 @@ class Worker(WorkerCore):
         return asyncio.current_task() in self._tasks.values()
 
     def _maybe_interrupt(self, job: Job) -> bool:
-        return job in self._tasks and self._tasks[job].cancel()
+        job._was_told |= (is_cancelled := job in self._tasks and self._tasks[job].cancel())
+        return is_cancelled
 
     def _launch(self, job: Job, done: Callable[[BaseException | None], None]) -> None:
         async def serve() -> None:
@@ -246,6 +259,10 @@ class Client(ClientCore, _Sending):
     delete_queue_group = awaitable(ClientCore._delete_queue_group)
     flush = awaitable(ClientCore._flush)
     close = awaitable(ClientCore._close)
+
+    def _backlog(self) -> Backlog:
+        producer: Producer = self._shared or self._shared_producer(Producer)
+        return producer._core
 
     async def send_buffered(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
                             timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None,
