@@ -349,8 +349,8 @@ public final class AlmadiaClient implements AutoCloseable {
   /**
    * Closes the consumers and workers, whose handlers can send until they have ended. It then waits
    * for the records of {@link #send}, and up to {@link ClientOptions#flushTimeout} for those of
-   * other open producers. Last, it cancels all calls in flight and closes the connections, within
-   * about two seconds.
+   * other open producers, and for asynchronous commits. Last, it cancels all calls in flight and
+   * closes the connections, within about two seconds.
    *
    * @throws AlmadiaException if the close of a consumer fails, or a record has failed unseen; the
    *     client is closed even so
@@ -360,9 +360,12 @@ public final class AlmadiaClient implements AutoCloseable {
     List<RuntimeException> failures = new ArrayList<>(members.close());
     shared.close();
     producers.close();
+    // Only asynchronous commits are left. Those that the close cancels must fail before it looks.
+    output.awaitSettled(options.flushTimeout());
     transactionCalls.close();
     timer.shutdownNow();
     brokers.close();
+    output.awaitSettled(Duration.ofSeconds(1));
     try {
       raiseUnseen();
     } catch (AlmadiaException e) {

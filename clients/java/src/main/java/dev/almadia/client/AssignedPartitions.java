@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +94,7 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     this.log = log;
     this.options = options;
     this.isPolled = context.isPolled();
-    this.checkpoints = new Checkpoints(context.output(), underLock, this);
+    this.checkpoints = new Checkpoints(context.output(), underLock, this, isPolled);
     this.calls = new PartitionCallbacks(options);
     this.listener = options.listener();
     this.callbacks = callbacks;
@@ -543,6 +544,11 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     credit.tick(stream, owned.values(), now);
   }
 
+  /** The current thread runs the handler for this partition. */
+  void beginTurn(OwnedPartition partition) {
+    checkpoints.beginTurn(partition);
+  }
+
   /** Commits these offsets once all records that the client has queued so far are stored. */
   Checkpoint commit(Map<OwnedPartition, Long> offsets) {
     return checkpoints.begin(offsets);
@@ -555,25 +561,33 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
   }
 
   @Override
-  public void outputFailed(AlmadiaException failure) {
+  public void outputFailed(AlmadiaException failure, Predicate<OwnedPartition> isSuspect) {
     if (isPolled || isClosing) {
       outputFailure = failure;
     }
     callbacks.add(() -> log.outputFailed(failure));
     for (OwnedPartition partition : all()) {
       if (partition.hasUnsafeWork() && !options.isExactlyOnce()) {
-        rewind(partition, failure);
+        rewind(partition, failure, isSuspect.test(partition));
       }
       settle(partition);
     }
   }
 
-  private void rewind(OwnedPartition partition, AlmadiaException failure) {
+  /** A partition whose own output is fine repeats its work without a back-off. */
+  private void rewind(OwnedPartition partition, AlmadiaException failure, boolean isSuspect) {
     Position safe = partition.rewind();
     partition.isRewinding = isPolled || partition.isBusy();
     if (isPolled) {
       rewound.add(partition);
       goOn(partition, () -> move(partition, safe));
+    } else if (!isSuspect) {
+      boolean wasStopped = partition.hasFailed;
+      move(partition, safe);
+      if (wasStopped) {
+        hold(partition, partition.stop(stream));
+        partition.hasFailed = true;
+      }
     } else {
       move(partition, safe);
       partition.outputFailures.failedAt(safe.getOffset());

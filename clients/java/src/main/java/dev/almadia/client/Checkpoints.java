@@ -2,6 +2,7 @@
 package dev.almadia.client;
 
 import dev.almadia.client.OwnedPartition.Marked;
+import dev.almadia.v1.TopicPartition;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +27,15 @@ final class Checkpoints {
     /** These partitions may have new safe offsets. */
     void outputStored(Set<OwnedPartition> partitions);
 
-    /** All work beyond the safe offsets must be done again. */
-    void outputFailed(AlmadiaException failure);
+    /**
+     * All work beyond the safe offsets must be done again.
+     *
+     * @param isSuspect whether a partition's work may have sent a failed record
+     */
+    void outputFailed(AlmadiaException failure, Predicate<OwnedPartition> isSuspect);
   }
+
+  private record Sender(Object member, TopicPartition source) {}
 
   /** Offsets that wait for their output. */
   static final class Checkpoint {
@@ -56,6 +64,12 @@ final class Checkpoints {
   private final Executor underLock;
   private final Member member;
 
+  /** Stands for the member in the ledger, which must not keep its buffers in memory. */
+  private final Object token = new Object();
+
+  /** Whether the program polls, and so gets each failure. */
+  private final boolean isPolled;
+
   /** At most one periodic checkpoint, one for each revocation, and one for each call of commit. */
   private final Set<Checkpoint> waiting = new LinkedHashSet<>();
 
@@ -63,7 +77,8 @@ final class Checkpoints {
   private long safeMark;
 
   /** The executor runs a step later, under the lock. */
-  Checkpoints(OutputLedger output, Executor underLock, Member member) {
+  Checkpoints(OutputLedger output, Executor underLock, Member member, boolean isPolled) {
+    this.isPolled = isPolled;
     this.output = output;
     this.underLock = underLock;
     this.member = member;
@@ -100,7 +115,7 @@ final class Checkpoints {
     for (OwnedPartition partition : partitions) {
       long offset = partition.committable(partition.workedOffset);
       long safeOffset = partition.mark.safeOffset();
-      if (offset > safeOffset) {
+      if (offset > safeOffset || !partition.mark.isWanted(offset)) {
         Marked marked = partition.marked;
         if (marked == null || marked.offset() < (isLast ? offset : safeOffset + 1)) {
           marked = new Marked(offset, output.mark());
@@ -129,8 +144,25 @@ final class Checkpoints {
     checkpoint.failure = failure;
     waiting.forEach(other -> other.failure = failure);
     waiting.clear();
+    long fromMark = safeMark;
     safeMark = output.mark();
-    member.outputFailed(failure);
+    output.repeat(fromMark, safeMark, sender -> isPolled || sourceOf(sender) != null);
+    member.outputFailed(
+        failure,
+        partition ->
+            output.hasFailed(
+                fromMark,
+                sender -> sourceOf(sender) == null || partition.source.equals(sourceOf(sender))));
+  }
+
+  /** The partition whose handler has sent a record; null if it is none of this member. */
+  private @Nullable TopicPartition sourceOf(@Nullable Object sender) {
+    return sender instanceof Sender known && known.member == token ? known.source : null;
+  }
+
+  /** Attributes the current thread's records to the handler of a partition. */
+  void beginTurn(OwnedPartition partition) {
+    OutputLedger.setCurrentJob(new Sender(token, partition.source));
   }
 
   /** Keeps the waiting offsets of a partition from passing the target of its seek. */

@@ -38,13 +38,17 @@ final class CommitState {
     safeOffset = Math.max(safeOffset, offset);
   }
 
+  boolean isWanted(long offset) {
+    return wantedOffset >= offset;
+  }
+
   long safeOffset() {
     return safeOffset;
   }
 
-  /** The records from this offset on come again. */
-  void sought(long offset) {
-    safeOffset = Math.min(safeOffset, offset);
+  /** Reading goes on at this offset. If all work so far is safe, a failure need not undo that. */
+  void sought(long offset, long workedOffset) {
+    safeOffset = workedOffset <= safeOffset ? offset : Math.min(safeOffset, offset);
   }
 
   /**

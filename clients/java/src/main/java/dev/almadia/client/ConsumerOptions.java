@@ -326,9 +326,9 @@ public record ConsumerOptions(
   /**
    * Sets a callback that runs before a partition leaves the consumer, so that it can store its work
    * and call {@link GroupConsumer#commit}. The partition moves when the callback returns. It runs
-   * inside {@code poll}, on a handler's thread, or inside {@code close}, and never while a record
-   * of that partition is being processed. It also runs for a partition that is already lost, whose
-   * records can no longer be committed.
+   * inside {@code poll}, on a handler's thread, or inside {@code close}, and never while a handler
+   * works on that partition. So let the polling thread close its consumer. It also runs for a
+   * partition that is already lost, whose records can no longer be committed.
    */
   public ConsumerOptions withOnRevoke(Consumer<TopicPartition> callback) {
     return new ConsumerOptions(

@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,9 +113,28 @@ final class FailedRecords {
     return first == null
         ? null
         : first.error.withPrefix(
-            "the work does not count, because a record for topic '"
-                + first.run.account.topic
-                + "' has failed: ");
+            "the work does not count, because " + nameOf(first) + " has failed: ");
+  }
+
+  /** Whether a failure after the mark blocks commits, and its sender passes the test. */
+  synchronized boolean hasBlocking(long from, Predicate<@Nullable Object> isMeant) {
+    return all().stream()
+        .filter(group -> group.blocking > 0 && group.lastRun > from)
+        .anyMatch(group -> isMeant.test(group == merged ? null : group.run.job));
+  }
+
+  private static String nameOf(Group group) {
+    String topic = group.run.account.topic;
+    return topic == null ? "a transaction" : "a record for topic '" + topic + "'";
+  }
+
+  /** Counts the failures between two marks as seen, if their sender passes the test. */
+  synchronized void markRaised(long from, long to, Predicate<@Nullable Object> isMeant) {
+    for (Group group : groups) {
+      if (group.run.number > from && group.run.number <= to && isMeant.test(group.run.job)) {
+        markRaised(group);
+      }
+    }
   }
 
   /** Describes the unseen failures of one producer, or of all if it is null; null if none. */
@@ -125,11 +145,10 @@ final class FailedRecords {
     }
     long count = found.stream().mapToLong(group -> group.unseen).sum();
     Group first = found.get(0);
-    String topic = "for topic '" + first.run.account.topic + "'";
     return first.error.withPrefix(
         count == 1
-            ? "a record " + topic + " has failed: "
-            : count + " records have failed, such as one " + topic + ": ");
+            ? nameOf(first) + " has failed: "
+            : count + " records have failed, such as " + nameOf(first) + ": ");
   }
 
   /** Throws what {@link #unseen} describes. Those failures are seen afterwards. */

@@ -115,11 +115,12 @@ public final class GroupConsumer implements AutoCloseable {
    * gets fewer records, so that it can finish them within the revoke timeout.
    *
    * @param atMost maximum wait
-   * @return the records in order; empty on timeout, after close, or if the thread was interrupted
-   * @throws AlmadiaException if the consumer has failed. Also thrown once for each partition that
-   *     stops, for example with OFFSET_OUT_OF_RANGE after its next records were removed; the next
-   *     poll continues with the other partitions. And thrown once after an output has failed; the
-   *     next polls return its input again
+   * @return the records in order; empty on timeout, once at a close, or if the thread was
+   *     interrupted
+   * @throws AlmadiaException if the consumer has failed or is closed. Also thrown once for each
+   *     partition that stops, for example with OFFSET_OUT_OF_RANGE after its next records were
+   *     removed; the next poll continues with the other partitions. And thrown once after an output
+   *     has failed; the next polls return its input again
    */
   public List<ConsumedRecord> poll(Duration atMost) {
     checkNotExactlyOnce(options);

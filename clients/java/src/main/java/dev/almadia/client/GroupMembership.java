@@ -96,6 +96,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
   /** Whether closing has started. No more records are delivered. */
   private boolean isClosing;
 
+  /** One poll ends empty at the close. Later ones throw, or a loop around them would spin. */
+  private boolean hasToldOfClose;
+
   private boolean isLeaving;
   private @Nullable AlmadiaException failure;
   private int failuresInRow;
@@ -213,7 +216,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
    *
    * @return null if the time is over, or the consumer is closed
    * @throws AlmadiaException if the consumer has failed. If it is polled, also after a partition
-   *     has stopped or an output has failed
+   *     has stopped or an output has failed, and at its second call after a close
    * @throws InterruptedException if the thread was interrupted
    */
   OwnedPartition.@Nullable Chunk take(int recordsMax, Duration atMost) throws InterruptedException {
@@ -226,6 +229,10 @@ final class GroupMembership implements ConsumeConnection.Listener {
         while (true) {
           unread.read();
           if (isClosing) {
+            if (isPolled && hasToldOfClose) {
+              throw closed();
+            }
+            hasToldOfClose = true;
             return null;
           }
           checkNotEnded();
@@ -429,15 +436,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
       last.cancel("closed by the consumer");
     }
     if (failure == null) {
-      failure =
-          why != null
-              ? why
-              : AlmadiaException.local(
-                  Status.Code.CANCELLED,
-                  "the consumer is closed",
-                  Outcome.NOT_APPLIED,
-                  "Consume",
-                  "");
+      failure = why != null ? why : closed();
     }
     if (why != null) {
       callbacks.add(() -> log.ended(why));
@@ -448,6 +447,11 @@ final class GroupMembership implements ConsumeConnection.Listener {
         () -> {
           boolean unused = why == null ? ended.complete(null) : ended.completeExceptionally(why);
         });
+  }
+
+  private static AlmadiaException closed() {
+    return AlmadiaException.local(
+        Status.Code.CANCELLED, "the consumer is closed", Outcome.NOT_APPLIED, "Consume", "");
   }
 
   private void connect() {

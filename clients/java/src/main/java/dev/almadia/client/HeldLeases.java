@@ -240,8 +240,7 @@ final class HeldLeases {
   }
 
   private void lose(Job job, AlmadiaException why) {
-    if (!job.isLeaseLost()) {
-      job.loseLease();
+    if (job.loseLease()) {
       callbacks.add(() -> log.leaseLost(job, why));
     }
   }

@@ -131,18 +131,18 @@ public final class Job {
   /**
    * Whether the handler should end now. At the time limit and the close timeout, the worker also
    * interrupts it. When the lease is lost it does not. A handler that is interrupted, or has seen
-   * true here, accepts nothing, however it ends. Unlike the thread's flag, this stays true.
+   * true here, neither accepts nor rejects its job. Unlike the thread's flag, this stays true.
    */
   public synchronized boolean isCancelled() {
-    wasToldOfLoss = isLeaseLost;
-    return isCancelled || isLeaseLost;
+    return isLeaseLost() || isCancelled;
   }
 
   /**
    * Whether the lease is known to be lost, so that another worker may have the record. A worker
-   * that reaches no broker does not know.
+   * that reaches no broker does not know. A handler that has seen true here accepts nothing.
    */
   public synchronized boolean isLeaseLost() {
+    wasToldOfLoss = isLeaseLost;
     return isLeaseLost;
   }
 
@@ -214,7 +214,7 @@ public final class Job {
     return output.stored(beginMark, output.mark(), token);
   }
 
-  /** The worker stops. The job is given back, unless its handler chooses another action. */
+  /** The worker stops. The job is given back, unless its handler releases or postpones it. */
   synchronized void cancel() {
     isCancelled = true;
   }
@@ -298,8 +298,8 @@ public final class Job {
   }
 
   /**
-   * Returns what to tell the broker; null if a transaction has accepted the job. An accept must
-   * wait for {@link #outputStored}.
+   * Returns what to tell the broker; null if a transaction has accepted the job. An accept or a
+   * reject must wait for {@link #outputStored}.
    */
   synchronized @Nullable Settlement end(@Nullable Throwable failure) {
     hasEnded = true;
@@ -310,7 +310,9 @@ public final class Job {
       return Settlements.release(lease(), overdue);
     }
     if (chosen != null) {
-      return chosen;
+      return Settlements.isFinal(chosen) && mayBeUnfinished()
+          ? Settlements.giveBack(lease())
+          : chosen;
     }
     if (failure == null) {
       return mayBeUnfinished() ? Settlements.giveBack(lease()) : Settlements.accept(lease());
@@ -320,8 +322,11 @@ public final class Job {
         : Settlements.release(lease(), FailureText.of(failure));
   }
 
-  synchronized void loseLease() {
+  /** Returns whether that is news. */
+  synchronized boolean loseLease() {
+    boolean isNews = !isLeaseLost;
     isLeaseLost = true;
+    return isNews;
   }
 
   String lease() {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * The open consumers and workers of one client, which end with the client or the JVM. Thread-safe;
@@ -72,27 +74,34 @@ final class OpenMembers {
 
   /** Closes all members, and returns their failures. */
   List<RuntimeException> close() {
-    return close(snapshot());
+    List<Member> members = snapshot();
+    members.forEach(Member::beginClose);
+    return members.stream().flatMap(member -> failureOfClose(member).stream()).toList();
   }
 
   /** Closes the members that close at the exit, and returns their failures. */
   List<RuntimeException> closeAtExit() {
     List<Member> members = snapshot().stream().filter(Member::closesAtExit).toList();
     // The close would wait in vain for that handler. Its exit counts as a crash.
-    return members.isEmpty() || ExitHook.isCalledByHandler() ? List.of() : close(members);
+    if (members.isEmpty() || ExitHook.isCalledByHandler()) {
+      return List.of();
+    }
+    // Each may wait for its brokers, and the exit has little time.
+    Executor ownThread = task -> new Thread(task, "almadia-exit-member").start();
+    List<CompletableFuture<Optional<RuntimeException>>> closing =
+        members.stream()
+            .map(member -> CompletableFuture.supplyAsync(() -> failureOfClose(member), ownThread))
+            .toList();
+    return closing.stream().flatMap(closed -> closed.join().stream()).toList();
   }
 
-  private static List<RuntimeException> close(List<Member> members) {
-    members.forEach(Member::beginClose);
-    List<RuntimeException> failures = new ArrayList<>();
-    for (Member member : members) {
-      try {
-        member.close();
-      } catch (RuntimeException e) {
-        failures.add(e);
-      }
+  private static Optional<RuntimeException> failureOfClose(Member member) {
+    try {
+      member.close();
+      return Optional.empty();
+    } catch (RuntimeException e) {
+      return Optional.of(e);
     }
-    return failures;
   }
 
   private synchronized List<Member> snapshot() {

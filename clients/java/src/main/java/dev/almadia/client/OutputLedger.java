@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -8,8 +9,11 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,13 +27,15 @@ import org.jspecify.annotations.Nullable;
 final class OutputLedger {
   /** The records of one producer. */
   final class Account {
-    final String topic;
+    /** Null for a transaction, which counts as one record. */
+    final @Nullable String topic;
+
     private volatile Runnable endLinger;
 
     /** Under the producer's lock. */
     private @Nullable Run open;
 
-    private Account(String topic, Runnable endLinger) {
+    private Account(@Nullable String topic, Runnable endLinger) {
       this.topic = topic;
       this.endLinger = endLinger;
     }
@@ -61,7 +67,7 @@ final class OutputLedger {
     final long number;
     final Account account;
 
-    /** Stands for the job whose handler queued the records; null if none is known. */
+    /** Stands for the job or consumer whose handler queued the records; null if none is known. */
     final @Nullable Object job;
 
     private final AtomicInteger unsettled = new AtomicInteger(1);
@@ -119,6 +125,27 @@ final class OutputLedger {
     return new Account(topic, endLinger);
   }
 
+  /** Counts a transaction's commit as a record, and returns the future for the program. */
+  <T> SendFuture<T> track(CompletableFuture<T> commit) {
+    SendFuture<T> record = new SendFuture<>();
+    new Account(null, () -> {}).add(record);
+    var unused =
+        commit.whenComplete(
+            (answer, error) -> {
+              Throwable cause = error instanceof CompletionException ? error.getCause() : error;
+              if (cause == null) {
+                record.complete(answer);
+              } else if (cause instanceof AlmadiaException failure) {
+                record.fail(failure);
+              } else {
+                record.countFailure(AlmadiaException.ofWrite(cause, true, "Transaction", ""));
+                record.completeExceptionally(cause);
+              }
+              settle(List.of(record));
+            });
+    return record;
+  }
+
   private synchronized Run openRun(Account account, @Nullable Object job) {
     Run run = new Run(newest.incrementAndGet(), account, job);
     unsettledRuns.put(run.number, run);
@@ -153,7 +180,7 @@ final class OutputLedger {
     return unsettledRuns.isEmpty() ? mark() : unsettledRuns.firstKey() - 1;
   }
 
-  /** Attributes the records that the current thread queues to a job; null stands for none. */
+  /** Attributes the current thread's records to a job or a consumer; null stands for none. */
   static void setCurrentJob(@Nullable Object job) {
     CURRENT_JOB.set(job);
   }
@@ -198,6 +225,30 @@ final class OutputLedger {
                   }
                 });
     return stored;
+  }
+
+  /**
+   * The input of the records between two marks comes again, so their failures need no report.
+   *
+   * @param isMeant gets what stands for a record's handler, or null
+   */
+  void repeat(long from, long to, Predicate<@Nullable Object> isMeant) {
+    failures.markRaised(from, to, isMeant);
+    var unused =
+        stored(from, to).whenComplete((done, why) -> failures.markRaised(from, to, isMeant));
+  }
+
+  /** Whether a record after the mark has failed unawaited, and its handler passes the test. */
+  boolean hasFailed(long from, Predicate<@Nullable Object> isMeant) {
+    return failures.hasBlocking(from, isMeant);
+  }
+
+  /** Waits until all records are settled, or the time is over. */
+  void awaitSettled(Duration atMost) {
+    stored(0, mark())
+        .exceptionally(reportedElsewhere -> null)
+        .completeOnTimeout(null, atMost.toNanos(), TimeUnit.NANOSECONDS)
+        .join();
   }
 
   /** Throws a failure of any producer that the program has not seen. It does so once. */

@@ -521,7 +521,7 @@ final class OwnedPartition {
       return;
     }
     if (sought != null) {
-      mark.sought(offset);
+      mark.sought(offset, workedOffset);
       marked = null;
     }
     sought = null;

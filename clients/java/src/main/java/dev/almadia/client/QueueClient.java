@@ -243,7 +243,7 @@ public final class QueueClient {
     AlmadiaException unstored = awaitOutput(settlements);
     for (Settlement settlement : settlements) {
       AlmadiaException refusal =
-          unstored != null && Settlements.isAccept(settlement)
+          unstored != null && Settlements.isFinal(settlement)
               ? unstored
               : removals.check(settlement);
       if (refusal == null) {
@@ -260,12 +260,12 @@ public final class QueueClient {
     return List.copyOf(results);
   }
 
-  /** Waits for the output of the accepted jobs. Returns why it is not stored; null if it is. */
+  /** Waits for the output of the jobs that end. Returns why it is not stored; null if it is. */
   private @Nullable AlmadiaException awaitOutput(List<Settlement> settlements) {
     long from =
         settlements.stream()
-            .filter(Settlements::isAccept)
-            .mapToLong(accept -> marks.markOf(accept.getLease()))
+            .filter(Settlements::isFinal)
+            .mapToLong(one -> marks.markOf(one.getLease()))
             .min()
             .orElse(Long.MAX_VALUE);
     CompletableFuture<Void> stored = marks.output().stored(from, marks.output().mark());

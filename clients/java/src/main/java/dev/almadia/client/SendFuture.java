@@ -78,6 +78,20 @@ final class SendFuture<T> extends CompletableFuture<T> {
     recount(!isAwaited, wasUnseen);
   }
 
+  /** Another call reports the failure to the program, which then decides what it means. */
+  void handOver() {
+    origin.setAwaited(true);
+  }
+
+  /** The JDK cancels its timer in a callback, which is none of the program. */
+  private synchronized void withoutCallback(Runnable step) {
+    boolean hadCallback = hasCallback;
+    step.run();
+    boolean wasUnseen = isUnseen();
+    hasCallback = hadCallback;
+    recount(!isAwaited, wasUnseen);
+  }
+
   private void recount(boolean wasBlocking, boolean wasUnseen) {
     if (failure != null) {
       failure.adjust(
@@ -129,6 +143,20 @@ final class SendFuture<T> extends CompletableFuture<T> {
     } finally {
       origin.endWait();
     }
+  }
+
+  @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // It returns this future.
+  public CompletableFuture<T> orTimeout(long timeout, TimeUnit unit) {
+    origin.withoutCallback(() -> super.orTimeout(timeout, unit));
+    return this;
+  }
+
+  @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // It returns this future.
+  public CompletableFuture<T> completeOnTimeout(T value, long timeout, TimeUnit unit) {
+    origin.withoutCallback(() -> super.completeOnTimeout(value, timeout, unit));
+    return this;
   }
 
   @Override

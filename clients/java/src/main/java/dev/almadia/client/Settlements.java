@@ -23,8 +23,10 @@ final class Settlements {
     return of(lease, SettleAction.SETTLE_ACTION_ACCEPT, "");
   }
 
-  static boolean isAccept(Settlement settlement) {
-    return settlement.getAction() == SettleAction.SETTLE_ACTION_ACCEPT;
+  /** Whether the job never comes again after it. Such a settlement waits for the job's output. */
+  static boolean isFinal(Settlement settlement) {
+    return settlement.getAction() == SettleAction.SETTLE_ACTION_ACCEPT
+        || settlement.getAction() == SettleAction.SETTLE_ACTION_REJECT;
   }
 
   static Settlement release(String lease, String reason) {

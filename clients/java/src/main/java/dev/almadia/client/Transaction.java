@@ -73,6 +73,12 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
   private @Nullable Commit commit;
   private boolean hasNext;
 
+  /** Stands for an asynchronous commit in the {@link OutputLedger}; null if there is none. */
+  private @Nullable SendFuture<CommitTransactionResponse> tracked;
+
+  /** That of the commit before. This commit fails with it, and so takes over its report. */
+  private @Nullable SendFuture<?> previousTracked;
+
   private Transaction(
       TransactionCalls calls, TransactionCalls.Handle handle, Deque<Commit> unconfirmed) {
     this.calls = calls;
@@ -205,17 +211,45 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
    * @throws IllegalStateException if the transaction was aborted
    */
   public CommitTransactionResponse commit() {
-    return TransactionErrors.await(commitAsync());
+    handOver();
+    return TransactionErrors.await(answer());
   }
 
   /**
    * Starts {@link #commit} in the background. Blocks while 64 commits of the client are in
-   * progress.
+   * progress. The commit counts as a record of this client: a consumer's commit waits for it, and
+   * the client's close throws its failure if your program has not seen that.
    */
   public CompletableFuture<CommitTransactionResponse> commitAsync() {
+    // A worker waits for the commit that accepts its job.
+    if (!jobs.isEmpty()) {
+      return answer();
+    }
+    if (tracked == null) {
+      tracked = calls.output().track(answer());
+    }
+    return tracked.copy();
+  }
+
+  /** Another call is about to report the outcome of {@link #commitAsync}. */
+  private void handOver() {
+    if (tracked != null) {
+      tracked.handOver();
+    }
+  }
+
+  /** The client keeps the next handle for itself. */
+  private CompletableFuture<CommitTransactionResponse> answer() {
+    return start().answer().thenApply(answer -> answer.toBuilder().clearNextTransaction().build());
+  }
+
+  private Commit start() {
     if (commit == null) {
       writer.checkOpen();
       writer.seal();
+      if (previousTracked != null) {
+        previousTracked.handOver();
+      }
       CompletableFuture<Void> sent = new CompletableFuture<>();
       List<CompletableFuture<Void>> work = new ArrayList<>();
       work.add(calls.output().stored(workMark, calls.output().mark()));
@@ -235,8 +269,7 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
         job.commitStarted(commit.answer());
       }
     }
-    // The client keeps the next handle for itself.
-    return commit.answer().thenApply(answer -> answer.toBuilder().clearNextTransaction().build());
+    return commit;
   }
 
   private CommitTransactionResponse commitInTurn(
@@ -303,11 +336,15 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
       throw new IllegalStateException("call next once, after commit or commitAsync");
     }
     while (!unconfirmed.isEmpty() && unconfirmed.element().answer().isDone()) {
+      if (unconfirmed.element().answer().isCompletedExceptionally()) {
+        handOver();
+      }
       var unused = TransactionErrors.await(unconfirmed.element().answer());
       unconfirmed.remove();
     }
     Transaction next = new Transaction(calls, calls.beginLike(handle), unconfirmed);
     next.note = note;
+    next.previousTracked = tracked;
     hasNext = true;
     return next;
   }

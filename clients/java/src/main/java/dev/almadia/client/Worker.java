@@ -357,8 +357,8 @@ public final class Worker implements AutoCloseable {
       log.failed(job, failure);
     }
     Settlement settlement = job.end(thrown);
-    if (settlement != null && Settlements.isAccept(settlement)) {
-      acceptWhenStored(job, settlement);
+    if (settlement != null && Settlements.isFinal(settlement)) {
+      settleWhenStored(job, settlement);
     } else {
       leases.settle(job, settlement);
     }
@@ -366,13 +366,13 @@ public final class Worker implements AutoCloseable {
   }
 
   /** The job's thread goes on meanwhile, and its lease is renewed. */
-  private void acceptWhenStored(Job job, Settlement accept) {
+  private void settleWhenStored(Job job, Settlement settlement) {
     var unused =
         job.outputStored()
             .whenComplete(
                 (stored, failure) -> {
                   if (failure == null) {
-                    leases.settle(job, accept);
+                    leases.settle(job, settlement);
                   } else {
                     log.failed(job, failure);
                     leases.settle(job, Settlements.release(job.lease(), FailureText.of(failure)));

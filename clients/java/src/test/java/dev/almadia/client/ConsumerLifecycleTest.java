@@ -101,13 +101,14 @@ class ConsumerLifecycleTest {
   }
 
   @Test
-  void afterACloseAPollIsEmptyAndTheLastPollCannotBeCommitted() {
+  void afterACloseOnePollIsEmptyAndTheLastPollCannotBeCommitted() {
     GroupConsumer consumer = client.consumer(OPTIONS);
     consumer.poll(HANG);
     consumer.close();
 
     assertThatThrownBy(consumer::commit).isInstanceOf(AlmadiaException.class);
     assertThat(consumer.poll(HANG)).isEmpty();
+    assertThatThrownBy(() -> consumer.poll(HANG)).hasMessageContaining("is closed");
   }
 
   @Test

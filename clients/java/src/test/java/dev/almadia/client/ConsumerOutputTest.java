@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.v1.Position;
+import dev.almadia.v1.TopicPartition;
 import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
@@ -235,5 +236,58 @@ class ConsumerOutputTest {
       assertThat(consumer.stoppedPartitions()).isEmpty();
     }
     assertThat(handled).hasSize(20);
+  }
+
+  @Test
+  void aFailedOutputUndoesNoSeekThatPrecedesAllWork() {
+    try (GroupConsumer consumer = client.consumer(MANUAL)) {
+      await().until(() -> !consumer.assignment().isEmpty());
+      consumer.seek(FakeGroup.at(0), Position.newBuilder().setOffset(15).build());
+      assertThat(firstOf(consumer)).isEqualTo(15);
+      var unused = sendRefused();
+      assertThatThrownBy(consumer::commit).hasMessageContaining(REFUSAL);
+      assertThat(firstOf(consumer)).isEqualTo(15);
+    }
+  }
+
+  @Test
+  void aFailedOutputHoldsUpOnlyThePartitionThatSentIt() {
+    group.add(1, 20);
+    List<Integer> failing = new CopyOnWriteArrayList<>();
+    ConsumerListener listener =
+        new ConsumerListener() {
+          @Override
+          public void stopped(TopicPartition partition, long offset, Throwable failure) {
+            failing.add(partition.getPartition());
+          }
+        };
+    RecordHandler handler =
+        record -> {
+          if (record.partition() == 0 && record.offset() == 0) {
+            var unused = sendRefused();
+          }
+        };
+    GroupConsumer consumer =
+        client.consumer(AUTOMATIC.withRetry(false).withListener(listener), handler);
+    await().until(() -> group.committed(1) == 20 && !failing.isEmpty());
+    consumer.close();
+    assertThat(failing).containsOnly(0);
+  }
+
+  @Test
+  void theCloseDoesNotThrowAFailureWhoseInputWasRepeated() {
+    Producer producer = producer();
+    RecordHandler handler =
+        record -> {
+          if (handled.isEmpty()) {
+            var unused = producer.send(KeyValues.record("key", "value"), 7);
+          }
+          handled.add(record.offset());
+        };
+    GroupConsumer consumer = client.consumer(AUTOMATIC, handler);
+    await().until(() -> group.committed(0) == 20);
+    consumer.close();
+    assertThat(handled).filteredOn(offset -> offset == 0).hasSize(2);
+    assertThat(client.flush(HANG)).isTrue();
   }
 }

@@ -298,7 +298,7 @@ class QueueTest {
     Worker worker = busyWorker(options);
     clock.pass(LEASE);
     expect("RENEW l0").answer(results(failed("LEASE_LOST")));
-    await().until(next(started)::isLeaseLost);
+    await().until(() -> !events.isEmpty());
     worker.stop();
     finish.release();
     expect("ACCEPT l0").answer(results(failed("LEASE_LOST")));
@@ -314,6 +314,47 @@ class QueueTest {
     await().until(next(started)::isCancelled);
     finish.release();
     expect("RETURN l0");
+  }
+
+  @Test
+  void aHandlerThatSeesItsLostLeaseAcceptsNothing() throws Exception {
+    busyWorker(options);
+    clock.pass(LEASE);
+    expect("RENEW l0").answer(results(failed("LEASE_LOST")));
+    await().until(next(started)::isLeaseLost);
+    finish.release();
+    expect("RETURN l0");
+  }
+
+  @Test
+  void aCancelledHandlerRejectsNothing() throws Exception {
+    Worker worker =
+        client.worker(
+            options.withCloseTimeout(Duration.ZERO),
+            job -> {
+              started.add(job);
+              while (!job.isCancelled()) {
+                LockSupport.park();
+              }
+              job.reject("interrupted");
+            });
+    deliver(0);
+    next(started);
+    worker.stop();
+    expect("RETURN l0");
+  }
+
+  @Test
+  void failedOutputReleasesARejectedJob() throws Exception {
+    Producer output = output();
+    client.worker(
+        options,
+        job -> {
+          var unused = output.send(BAD);
+          job.reject("sent for review");
+        });
+    deliver(0);
+    expect("RELEASE l0");
   }
 
   /** Retention removes these records in ten minutes. */

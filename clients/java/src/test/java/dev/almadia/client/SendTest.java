@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -202,9 +203,17 @@ class SendTest {
     assertThatThrownBy(() -> producer.flush(HANG))
         .isInstanceOfSatisfying(
             AlmadiaException.class, e -> assertThat(e.reason()).isEqualTo("PARTITION_NOT_FOUND"))
-        .hasMessageStartingWith("100 records have failed, such as one for topic 't'");
+        .hasMessageStartingWith("100 records have failed, such as a record for topic 't'");
     producer.close();
     assertThat(client.flush(HANG)).isTrue();
+  }
+
+  @Test
+  void aTimeoutOnAFutureHidesNoFailure() {
+    Producer producer = client.producer("t", ProducerOptions.defaults());
+    var unused = producer.send(JOB, 7).orTimeout(1, TimeUnit.HOURS);
+
+    assertThatThrownBy(() -> producer.flush(HANG)).hasMessageContaining("has failed");
   }
 
   @Test

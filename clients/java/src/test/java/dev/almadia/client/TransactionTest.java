@@ -3,6 +3,7 @@ package dev.almadia.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.AbortTransactionRequest;
@@ -246,7 +247,7 @@ class TransactionTest {
     log.holdAcks = true;
     Transaction staging = committing(client.transaction());
 
-    client.close();
+    assertThatThrownBy(client::close).hasMessageContaining("such as a transaction");
 
     assertFails(sent, "", Outcome.UNKNOWN);
     assertFails(staging, "", Outcome.NOT_APPLIED);
@@ -262,8 +263,9 @@ class TransactionTest {
         .hasMessageContaining("withGroup");
     transaction.abort();
     assertThatThrownBy(transaction::commit).hasMessageContaining("has ended");
-    assertThatThrownBy(committing(client.transaction())::abort)
-        .hasMessageContaining("cannot be aborted");
+    Transaction committing = client.transaction();
+    var unused = committing.commitAsync().exceptionally(closed -> null);
+    assertThatThrownBy(committing::abort).hasMessageContaining("cannot be aborted");
     assertThatThrownBy(() -> TransactionOptions.defaults().withGroup("a").withProducerId("b"))
         .hasMessageContaining("at most one");
   }
@@ -331,5 +333,14 @@ class TransactionTest {
 
     assertThatThrownBy(transaction::commit).hasMessageContaining("is cancelled");
     assertThat(commits).isEmpty();
+  }
+
+  @Test
+  void anAsynchronousCommitThatFailsUnseenFailsTheFlush() throws Exception {
+    var committed = client.transaction().commitAsync();
+    commits.take().fail(ErrorReason.ERROR_REASON_TRANSACTION_FENCED);
+    await().until(committed::isDone);
+
+    assertThatThrownBy(() -> client.flush(Hang.HANG)).hasMessageStartingWith("a transaction has");
   }
 }
