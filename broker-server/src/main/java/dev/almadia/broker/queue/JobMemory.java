@@ -89,8 +89,9 @@ final class JobMemory implements AutoCloseable {
     return Math.min(rowsMax, config.getMaxOpen());
   }
 
-  int parkedMax() {
-    return parkedMax;
+  /** A max_open of 1 asks for one job after the other, so no job may pass one that waits. */
+  int parkedMax(QueueConfig config) {
+    return config.getMaxOpen() == 1 ? 0 : parkedMax;
   }
 
   @Override

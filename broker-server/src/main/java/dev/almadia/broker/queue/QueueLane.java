@@ -234,7 +234,7 @@ final class QueueLane {
         number,
         config,
         memory.openMax(config),
-        Features.isUsed(Feature.PARKED_JOBS, broker.image()) ? memory.parkedMax() : 0,
+        Features.isUsed(Feature.PARKED_JOBS, broker.image()) ? memory.parkedMax(config) : 0,
         Features.isUsed(Feature.ISOLATED_JOBS, broker.image()),
         view.logStartOffset(),
         partition.stableEnd(view),

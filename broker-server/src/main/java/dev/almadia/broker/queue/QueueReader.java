@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * so they run in {@link Partition#read}.
  */
 final class QueueReader {
-  /** The heap that a parsed record takes beside its bytes. */
+  /** The heap that a parsed record takes beside its bytes, and so does each of its headers. */
   private static final int RECORD_BYTES = 200;
 
   /**
@@ -48,7 +48,8 @@ final class QueueReader {
     }
 
     long heapBytes() {
-      return bytes + (records.size() + 1L) * RECORD_BYTES;
+      long headers = records.stream().mapToLong(one -> one.getRecord().getHeadersCount()).sum();
+      return bytes + (records.size() + headers + 1) * RECORD_BYTES;
     }
 
     /** As {@link Leasing.Source#at}, for a covered offset. */

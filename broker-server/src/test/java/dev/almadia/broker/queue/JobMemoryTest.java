@@ -51,12 +51,12 @@ class JobMemoryTest {
   void parkedRowsCountAndStopGrowingBeforeTheShareIsUsedUp() {
     try (JobMemory lane = new JobMemory(memory)) {
       long bytes = 0;
-      while (lane.parkedMax() == QueueLeader.PARKED_MAX && bytes < jobs.limit()) {
+      while (lane.parkedMax(CONFIG) == QueueLeader.PARKED_MAX && bytes < jobs.limit()) {
         bytes += 1 << 20;
         lane.count("key:shop", CONFIG, 0, bytes);
       }
       assertThat(jobs.used()).isBetween(bytes, jobs.limit());
-      assertThat(lane.parkedMax()).isEqualTo(JobMemory.OPEN_MIN);
+      assertThat(lane.parkedMax(CONFIG)).isEqualTo(JobMemory.OPEN_MIN);
     }
   }
 
@@ -65,5 +65,12 @@ class JobMemoryTest {
     memory.hear(Map.of(2, Map.of(Bound.JOBS, new FairShares.Usage(100, 200, List.of()))));
 
     assertThat(fill("key:shop")).isEqualTo(JobMemory.OPEN_MIN);
+  }
+
+  @Test
+  void aQueueOfOneOpenJobParksNone() {
+    try (JobMemory lane = new JobMemory(memory)) {
+      assertThat(lane.parkedMax(CONFIG.toBuilder().setMaxOpen(1).build())).isZero();
+    }
   }
 }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class DeliveryPace {
   private static final long WORK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** One answer raises the size of messages by at most this factor. */
+  /** Messages grow to at most this many times the size of an answered one. */
   private static final int GROWTH_MAX = 4;
 
   /** So many messages of one record are sent before the first answer. */
@@ -110,7 +110,9 @@ public final class DeliveryPace {
     // A member that pays for each message, as with a bulk insert, must still get large ones.
     long allowedNanos = Math.min(WORK_NANOS + 2 * singleNanos, timeoutNanos / 2);
     long fitting = (long) ((double) answer.records() * allowedNanos / lastNanos);
-    long largest = Math.min(Integer.MAX_VALUE, GROWTH_MAX * messageRecords);
+    // Answers that a pause has bunched seem to take no time, so only a large one allows growth.
+    long largest =
+        Math.min(Integer.MAX_VALUE, Math.max(messageRecords, GROWTH_MAX * answer.records()));
     messageRecords = Math.max(1, Math.min(fitting, largest));
     return answer;
   }

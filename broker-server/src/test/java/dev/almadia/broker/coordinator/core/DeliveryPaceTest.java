@@ -122,4 +122,14 @@ class DeliveryPaceTest {
     pace = new DeliveryPace(options().setDelivery(DeliveryMode.DELIVERY_MODE_AT_MOST_ONCE).build());
     assertThat(pace.recordsMax(nowNanos)).isEqualTo(Long.MAX_VALUE);
   }
+
+  @Test
+  void answersThatArriveTogetherDoNotMultiplyTheSize() {
+    int messages = sendWhileOpen();
+    pass(400);
+    for (int offset = 1; offset <= messages; offset++) {
+      pace.committed(SESSION, offset, nowNanos);
+    }
+    assertThat(pace.recordsMax(nowNanos)).isEqualTo(4);
+  }
 }

@@ -259,7 +259,7 @@ final class OpenRows {
     if (most == delayed.size()) {
       return "A back-off or a scheduled time delays "
           + most
-          + ". Finish the upgrade, so that they no longer count, or raise max_open";
+          + ". Raise max_open. They count for it only if it is 1, or until an upgrade is finished";
     }
     if (most == dead.size()) {
       return "The dead-letter topic has yet to take " + most + ". Check that it takes writes";

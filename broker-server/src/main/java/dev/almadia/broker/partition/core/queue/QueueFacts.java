@@ -11,7 +11,7 @@ import dev.almadia.v1.TopicConfig;
  *
  * @param config with all defaults
  * @param openMax max_open, or less if memory is short
- * @param parkedMax with so many parked rows, the cursor stops; 0 until all brokers can park
+ * @param parkedMax with so many parked rows, the cursor stops; 0 if nothing may be parked
  * @param storesExpiries whether all brokers keep {@link QueueRow#hasExpired}
  * @param endOffset the end of the records whose fate is known
  */
