@@ -90,5 +90,5 @@ ADVICE = {
     "MIRROR_SOURCE_UNAVAILABLE": "fix that cause, and repeat the command",
     "MIRROR_NOT_READY": "stop the source's producers, close the gaps that `almadia mirrors describe` lists, and try again; --force promotes without what is missing",
     "FILE_ACCESS_DENIED": "give the data directory to the broker's user with 'chown -R', and repeat the command",
-    "DELETES_MISSED": "empty the table and run `almadia groups seek GROUP --to start TOPIC`; or keep it, and seek the group to the offset that the message names"
+    "DELETES_MISSED": "run one of the two commands in the message, and empty the table first if you start again"
 }

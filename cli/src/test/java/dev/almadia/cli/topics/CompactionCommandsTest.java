@@ -154,7 +154,9 @@ class CompactionCommandsTest {
 
     assertThat(run("consume deletes -O start:end").err()).isEmpty();
     assertThat(run("consume deletes -O 2:end").err()).contains("deletes may be missing");
-    assertThat(run("consume deletes -g slow --until-end").err()).contains("deletes may be missing");
+    run("consume deletes -g slow --until-end").refuses(ExitCode.PRECONDITION, "DELETES_MISSED");
+    assertThat(run("consume deletes -g slow --until-end --on-data-loss skip").succeeds().err())
+        .contains("deletes may be missing");
     assertThat(run("consume deletes -g new --from start --until-end").err())
         .doesNotContain("deletes may be missing");
   }

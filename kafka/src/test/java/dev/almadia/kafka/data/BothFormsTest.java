@@ -252,7 +252,11 @@ class BothFormsTest {
     var call = ConsumerServiceGrpc.newBlockingV2Stub(channel).withDeadlineAfter(HANG).consume();
     call.write(
         ConsumeRequest.newBuilder()
-            .setOpen(ConsumeOpen.newBuilder().setGroup("readers").addTopics("mixed"))
+            .setOpen(
+                ConsumeOpen.newBuilder()
+                    .setGroup("readers")
+                    .addTopics("mixed")
+                    .setPartitionCreditBytes(1 << 20))
             .build());
     call.write(
         ConsumeRequest.newBuilder()
