@@ -149,8 +149,7 @@ def test_a_failure_that_the_ledger_no_longer_keeps_still_blocks_the_commit(clien
         client.send("out", "no key")
         with refused():
             consumer.commit()
-    with refused():
-        client.flush()
+    assert committed(client, group) == 0
 
 
 def test_a_handler_whose_output_failed_gets_its_record_again(client, group, caplog):
@@ -322,3 +321,40 @@ def test_a_close_that_has_interrupted_a_send_is_refused(client, monkeypatch):
     monkeypatch.setattr(_ledger, "LOCK_SECONDS", 0)
     with client._connection.ledger.lock, pytest.raises(ValueError, match="signal"):
         client.close()
+
+
+def test_a_result_in_a_task_belongs_to_the_record_that_created_it(client, group, almadia_broker):
+    async def copy():
+        async with almadia.aio.Client(almadia_broker.server) as other, other.consumer(group, "in", exactly_once=True) as consumer:
+            async for record in consumer:
+                tasks.append(asyncio.create_task(consumer.send("out", record.value, key="k")))
+                if record.offset == 9:
+                    consumer.stop()
+
+    tasks = []
+    asyncio.run(copy())
+    assert (committed(client, group), outputs(client)) == (10, set(range(10)))
+
+
+def test_an_accept_waits_for_a_send_in_a_task(client, group, almadia_broker):
+    async def work():
+        async with almadia.aio.Client(almadia_broker.server) as other:
+            [record] = await (jobs := other.queue("q", "in")).receive()
+            tasks.append(asyncio.create_task(other.send("out", "no key")))
+            with refused():
+                await jobs.accept(record)
+
+    client.create_queue_group("q", "in")
+    tasks = []
+    asyncio.run(work())
+
+
+def test_a_loop_that_raises_the_failure_of_another_thread_leaves_it_to_that_flush(client, group):
+    with client.consumer(group, "in") as consumer:
+        next(consumer)
+        (other := threading.Thread(target=client.send, args=("out", "no key"))).start()
+        other.join()
+        with refused():
+            consumer.commit()
+    with refused():
+        client.flush()

@@ -6,7 +6,7 @@ import math
 from typing import Any, Callable, Iterable
 
 from . import errors
-from ._checkpoints import Checkpoint, Checkpoints
+from ._checkpoints import Checkpoints
 from ._connection import LOG
 from ._ledger import Ledger
 from ._owned import Chunk, Owned
@@ -240,10 +240,10 @@ class Assignment:
         """The offset to commit when its output is stored."""
         return owned.finished if self.auto_commit else owned.approved
 
-    def checkpoint(self, mark: int = 0) -> Checkpoint | None:
+    def checkpoint(self, mark: int = 0) -> None:
         """Notes the goals, which wait for the output of their work, and for all records before the mark."""
         goals = {owned: goal for owned in self.owned.values() if (goal := self.goal_of(owned)) > owned.safe}
-        return self.checkpoints.add(goals, max([mark, *(owned.mark for owned in goals)]))
+        self.checkpoints.add(goals, max([mark, *(owned.mark for owned in goals)]))
 
     def has_unconfirmed(self) -> bool:
         return any(owned.committed < self.goal_of(owned) and not owned.refusal for owned in self.owned.values())

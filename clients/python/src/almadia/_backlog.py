@@ -16,6 +16,8 @@ from .errors import AlmadiaError
 RECORD_OVERHEAD_BYTES = 64
 # Each failure is logged. So many are also kept for `flush` and `close`.
 UNSEEN_FAILURES_MAX = 1000
+# Whoever awaits a task gets its exception within so many turns of the event loop.
+RETRIEVAL_TURNS = 4
 
 
 class Backlog:
@@ -72,19 +74,25 @@ class Backlog:
         send, ledger, sender = SendTask(task, self), self._ledger, SENDER.get()
         with self._lock:
             send.numbers, ledger.unsettled[send] = [ledger.mark], None
-            send.senders = {ledger.mark: sender} if sender and sender.is_running else {}
-            ledger.task_mark = ledger.mark = ledger.mark + 1
+            send.senders = {ledger.mark: sender} if sender and sender.is_running and sender.ledger_token is ledger.token else {}
+            ledger.mark += 1
         try:
             yield
         except Exception as error:
             send.error = error if isinstance(error, AlmadiaError) else errors.make(repr(error), "INVALID_ARGUMENT", outcome="NOT_APPLIED")
             raise
         finally:
-            with self._lock:
-                if send.error:
-                    self._note_failure(send)
-                ledger.unsettled.pop(send, None)
-            send.done.set_result(None)
+            self._settle_task(send, RETRIEVAL_TURNS if send.error else 0)
+
+    def _settle_task(self, send: SendTask, turns: int) -> None:
+        if turns:
+            send.task.get_loop().call_soon(self._settle_task, send, turns - 1)
+            return
+        with self._lock:
+            if send.error:
+                self._note_failure(send)
+            self._ledger.unsettled.pop(send, None)
+        send.done.set_result(None)
 
     def _raise_failure(self, *, is_for_send: bool = False) -> None:
         due = [batch for batch in self._failed if not (is_for_send and batch.is_alone)]

@@ -44,15 +44,16 @@ class Duplicate(Stored):
 
 
 class Sender:
-    """Stands for a job, or for a turn of a consumer's handler, in the batches. Those must not keep its input alive."""
+    """Stands for a job, a consumer, or a turn of a consumer's handler in the batches. Those must not keep its input alive."""
 
     is_running = True
     """A task can outlive the handler that has created it. Its records are then of no known sender."""
     repeated_mark = 0
     """The input of its records below this mark comes again, so their failures need no report."""
 
-    def __init__(self, consumer: "Sender | None" = None, partition: object = None) -> None:
-        self.consumer, self.partition = consumer, partition
+    def __init__(self, ledger_token: object, consumer: "Sender | None" = None, partition: object = None) -> None:
+        self.ledger_token, self.consumer, self.partition = ledger_token, consumer, partition
+        """The records of other clients are of no known sender."""
 
 
 class Batch:

@@ -1,21 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Offsets whose commit waits for the output of their work."""
 
-import asyncio
 import dataclasses
 
 from ._batch import Batch
 from ._ledger import Ledger, OutputFailure
 from ._owned import Owned
-from ._steps import Steps, Wait
+from ._steps import Steps
 
 
 @dataclasses.dataclass
 class Checkpoint:
     offsets: dict[Owned, int]
     mark: int
-    holds: list[asyncio.AbstractEventLoop] = dataclasses.field(default_factory=list)
-    """These loops may have tasks of its work that have yet to queue their records."""
 
 
 class Checkpoints:
@@ -35,17 +32,14 @@ class Checkpoints:
         self.awaited: Batch | None = None
         """The batch for which the oldest checkpoint waits."""
 
-    def add(self, offsets: dict[Owned, int], mark: int) -> Checkpoint | None:
-        if not offsets:
-            return None
+    def add(self, offsets: dict[Owned, int], mark: int) -> None:
         # The oldest one stays as it is, or steady output would postpone it for ever.
         if len(self._pending) > 1:
             newest = self._pending[-1]
             newest.offsets.update(offsets)
             newest.mark = max(newest.mark, mark)
-        else:
+        elif offsets:
             self._pending.append(Checkpoint(offsets, mark))
-        return self._pending[-1]
 
     def limit(self, owned: Owned, offset: int) -> None:
         for checkpoint in self._pending:
@@ -54,7 +48,7 @@ class Checkpoints:
 
     def advance(self) -> OutputFailure | None:
         """After a failure, all work that is not safe must be done again. So the failure blocks no later commit."""
-        while self._pending and not any(loop.is_running() for loop in self._pending[0].holds):
+        while self._pending:
             oldest = self._pending[0]
             self.awaited = self._ledger.first_unsettled(self._start, oldest.mark)
             if self.awaited:
@@ -69,7 +63,6 @@ class Checkpoints:
 
     def settled(self) -> Steps[OutputFailure | None]:
         """Waits for all output so far. It serves an exactly-once consumer, which has no checkpoints, and needs no lock."""
-        yield Wait(None, 0)  # The work's tasks begin.
         end = self._ledger.mark
         failure = yield from self._ledger.settled(self._start, end)
         self._start = end

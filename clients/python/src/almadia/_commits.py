@@ -56,7 +56,7 @@ class Commits(Hand):
     def _commit_results(self) -> Steps[None]:
         if failure := (yield from self._assignment.checkpoints.settled()):
             self._member.start_over()
-            raise failure.report()
+            raise self._member.report(failure)
         with self._lock:
             results, self._results, offsets, generation = self._results, self._new_results(), self._finished(), self._generation
         handle = yield from self._or_start_over(results.flush())
@@ -102,6 +102,7 @@ class Commits(Hand):
         if self._is_inherited or (self._is_closed and not self._is_closing):
             raise ValueError("the consumer was used before a fork" if self._is_inherited else "the consumer is closed")
         named = None if records is None else _list_of(records)
+        yield from self._ledger.tasks_begun()
         with self._lock:
             self._raise_output_failure()
             offsets = self._finish_all() if named is None else self._finish_up_to(named)
@@ -110,7 +111,7 @@ class Commits(Hand):
             rewinds = self._member.rewinds
             # A handler whose work is void must not take its commit for a success.
             if (own := self._own_partition()) and own.is_rewound and self._member.output_failure:
-                raise self._member.output_failure.report()
+                raise self._member.report(self._member.output_failure)
             # A checkpoint of another thread must not take these offsets with an earlier mark.
             if not self._exactly_once:
                 self._member.commit(self._ledger.mark)
@@ -149,7 +150,7 @@ class Commits(Hand):
     def _raise_output_failure(self) -> None:
         if self._member.must_raise and self._member.output_failure:
             self._member.must_raise = False
-            raise self._member.output_failure.report()
+            raise self._member.report(self._member.output_failure)
 
     def _commit_due(self, timeout: float, rewinds: int, skips_lost: bool = False) -> Steps[None]:
         """Waits until the goals are committed. It fails if the member has more than so many rewinds."""

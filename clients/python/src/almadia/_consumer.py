@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The program's side of a member of a consumer group: its loops, handlers and callbacks."""
 
-import asyncio
 import datetime
 import fnmatch
 import inspect
@@ -41,8 +40,6 @@ Handler = Callable[[Record], object]
 
 
 class ConsumerCore(Commits):
-    _is_async = False
-
     def __init__(self, connection: Connection, group: str, topics: str | Sequence[str], *, start: Start = "earliest",
                  exactly_once: bool = False, member_id: str = "", skip_lost: bool = False, idle_timeout: float | None = None,
                  on_assign: Listener | None = None, on_revoke: Listener | None = None, compression: Compression = "none",
@@ -220,7 +217,7 @@ class ConsumerCore(Commits):
         """A turn ends at each tick, so that all partitions get theirs."""
         owned, member, ledger, tick = chunk.owned, self._member, self._ledger, self._member.ticks
         record, failure, has_advanced = None, None, False
-        SENDER.set(sender := Sender(member.sender, owned.source))
+        SENDER.set(sender := Sender(ledger.token, member.sender, owned.source))
         try:
             while (owned.is_wanted and not (chunk.is_dropped or self._is_stopped or self._is_halted) and tick == member.ticks
                    and (record := next(chunk.records, None)) is not None):
@@ -230,6 +227,8 @@ class ConsumerCore(Commits):
                     yield result
                     if self._is_cancelled:
                         break
+                if ledger.unbegun:
+                    yield from ledger.tasks_begun()
                 owned.mark = ledger.mark
                 owned.processed, record, has_advanced = record.offset + 1, None, True
         except Exception as error:
@@ -270,7 +269,8 @@ class ConsumerCore(Commits):
         """Runs the callbacks and commits that are due, until `advance` has a result or the loop is over."""
         self._check_not_inherited()
         member, self._reader_id = self._member, threading.get_ident()
-        member.event_loop = asyncio.get_running_loop() if self._is_async else None
+        self._handle.keep(self)
+        SENDER.set(member.sender)
         with self._lock:
             if self._chunk:
                 self._put_back(self._chunk, self._record)
@@ -390,6 +390,7 @@ class ConsumerCore(Commits):
     def _tell(self, listener: Listener | None, owned: Owned) -> Steps[None]:
         if listener and _must_await(result := listener(owned.source)):
             yield result
+        yield from self._ledger.tasks_begun()
 
     def _close(self) -> Steps[None]:
         """Commits what is processed. Unless the member id is stable, it leaves the group, so that other members take over at once."""

@@ -30,7 +30,7 @@ class Share:
 class Hand(Source):
     def __init__(self, connection: Connection, member: Membership) -> None:
         self._connection, self._ledger, self._member = connection, connection.ledger, member
-        self._assignment, self._lock = member.assignment, member.lock
+        self._assignment, self._lock, self._output = member.assignment, member.lock, connection.ledger
         self._told: dict[TopicPartition, Owned] = {}
         """The partitions that the program knows as its own."""
         self._chunk: Chunk | None = None

@@ -65,7 +65,7 @@ class Job(LeasedRecord):
         self._choose(settlement(self, pb.SETTLE_ACTION_REJECT, reason))
 
     def _run(self, handler: Callable[["Job"], object]) -> object:
-        self._sender = Sender()
+        self._sender = Sender(self._ledger_token)
         SENDER.set(self._sender)
         return handler(self)
 

@@ -74,7 +74,7 @@ class Lane:
         batch.bytes += len(record)
         batch.numbers.append(number := self._ledger.mark)
         self._ledger.mark = number + 1
-        if sender is not None and sender.is_running:
+        if sender is not None and sender.is_running and sender.ledger_token is self._ledger.token:
             batch.senders[number] = sender
         return Delivery(batch, len(batch.records) - 1)
 

@@ -48,8 +48,10 @@ class Ledger:
     def __init__(self) -> None:
         self.mark = 0
         """The number of the next record. So a mark covers all records that were queued before it was read."""
-        self.task_mark = 0
-        """The mark after the last `SendTask`."""
+        self.token = object()
+        """Stands for it in a job, which a program may pickle."""
+        self.unbegun = 0
+        """Counts the coroutines of asyncio's `send` that have not begun. The program may have put them into tasks."""
         self.reset()
         _process.ledgers.add(self)
 
@@ -73,10 +75,15 @@ class Ledger:
             raise ValueError("flush and close would wait for the call that a signal has interrupted: use sys.exit() in signal handlers")
         self.lock.release()
 
+    def tasks_begun(self) -> Steps[None]:
+        """Work that has created tasks to send its output is finished only when a mark can cover those."""
+        if self.unbegun:
+            yield Wait(None, 0)
+
     def tasks_ended(self, producer: object = None) -> Steps[None]:
-        """Lets the tasks that the program has created begin, and waits for those that send, with this producer or with any."""
+        """Waits for the tasks that send, with this producer or with any."""
         self.check_lock()
-        yield Wait(None, 0)
+        yield from self.tasks_begun()
         with self.lock:
             sends = [each for each in self.unsettled if isinstance(each, SendTask) and producer in (None, each.producer)]
         for send in sends:

@@ -12,17 +12,20 @@ from ._steps import Steps
 class MemberHandle:
     """It refers to the consumer weakly. So a consumer that the program has dropped commits, and leaves its group.
 
-    A consumer that needs its close is kept for that of the client, until the client creates another member of its group.
+    A consumer that needs its close is kept for that of the client, unless it goes unread after another member of its group is created.
     """
 
     def __init__(self, connection: Connection, consumer: Source, member: Membership) -> None:
         self._children, self._consumer, self._member = connection.children, weakref.ref(consumer), member
-        self._kept = consumer if member.needs_close else None
+        self.keep(consumer)
         for other in list(self._children):
             if isinstance(other, MemberHandle) and other._member.opening.group == member.opening.group:
                 other._kept = None
         self._children.add(self)
         weakref.finalize(consumer, member.abandon, self.unregister).atexit = False
+
+    def keep(self, consumer: Source) -> None:
+        self._kept = consumer if self._member.needs_close else None
 
     def unregister(self) -> None:
         self._children.discard(self)

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Keeps a consumer in its group, from a thread of its own. So a slow record costs it no partition."""
 
-import asyncio
-import contextlib
 import gc
 import math
 import threading
@@ -13,7 +11,6 @@ from typing import Any, Callable
 from . import errors
 from ._assignment import CREDIT_BYTES, PARTITION_CREDIT_BYTES, Assignment
 from ._batch import Batch, Sender
-from ._checkpoints import Checkpoint
 from ._connection import ATTEMPT_SECONDS, LOG, Connection, Stream
 from ._ledger import OutputFailure
 from ._link import Link
@@ -48,10 +45,8 @@ class Membership(Link):
         self.assignment = Assignment(opening.group, auto_commit, connection.ledger, self._say)
         self.is_serving = False
         """Whether `run` calls handlers. A failure then leads to a back-off, and is not raised."""
-        self.sender = Sender()
-        """Stands for all turns of those handlers."""
-        self.event_loop: asyncio.AbstractEventLoop | None = None
-        """That of an asyncio program."""
+        self.sender = Sender(connection.ledger.token)
+        """Stands for the program's loop, and for all turns of those handlers."""
         self.rewinds = 0
         """Counts the returns to the safe offsets."""
         self.output_failure: OutputFailure | None = None
@@ -111,18 +106,7 @@ class Membership(Link):
     def commit(self, mark: int = 0) -> None:
         """Commits the finished work once its output, and all records before the mark, are stored. It does not wait."""
         with self.lock:
-            checkpoint = self.assignment.checkpoint(mark)
-            if checkpoint and (loop := self.event_loop) and loop.is_running():
-                checkpoint.holds.append(loop)
-                with contextlib.suppress(RuntimeError):  # The loop has just ended.
-                    loop.call_soon_threadsafe(self._cover_tasks, checkpoint, loop)
-            self._commit_stored()
-
-    def _cover_tasks(self, checkpoint: Checkpoint, loop: asyncio.AbstractEventLoop) -> None:
-        """The event loop has begun all tasks that the checkpoint's work has created."""
-        with self.lock:
-            checkpoint.mark = max(checkpoint.mark, self._connection.ledger.task_mark)
-            checkpoint.holds.remove(loop)
+            self.assignment.checkpoint(mark)
             self._commit_stored()
 
     def _commit_stored(self) -> None:
@@ -138,17 +122,22 @@ class Membership(Link):
         void = self.assignment.rewind()
         self.output_failure, self.rewinds = failure, self.rewinds + 1
         if self.is_serving:
+            self.sender.repeated_mark = self._connection.ledger.mark
             # The other partitions only repeat their work, unless nobody knows whose record has failed.
             blamed = {sender.partition if sender and sender.consumer is self.sender else None for sender in failure.senders()}
             failing = [owned for owned in void if None in blamed or owned.source in blamed]
             self.assignment.stalls.note_failed_output(failing, failure.error(), time.monotonic())
-            self.sender.repeated_mark = self._connection.ledger.mark
             for owned in void:
                 owned.is_rewound = owned.is_in_hand
                 self.assignment.regulate(owned)
         else:
             self.must_raise = True
         self.alert()
+
+    def report(self, failure: OutputFailure) -> AlmadiaError:
+        """The program gets this error, so `flush` and `close` need not raise the failures of its loop again."""
+        self.sender.repeated_mark = self._connection.ledger.mark
+        return failure.error()
 
     def abandon(self, on_end: Callable[[], object]) -> None:
         """Commits what is finished, and leaves. The garbage collector may call it in any thread, so it takes no lock."""

@@ -48,6 +48,7 @@ class LeasedRecord(Record):
         self.error: AlmadiaError | None = None
         """Why its last settlement or renewal failed."""
         self._is_in_transaction = self._is_committed = False
+        self._ledger_token = queue._connection.ledger.token
         self._first_mark = queue._connection.ledger.mark
         """Its output is queued after this mark."""
 
@@ -84,6 +85,7 @@ def settlement(record: LeasedRecord, action: pb.SettleAction, reason: str = "", 
 
 def await_output(ledger: Ledger, records: Collection[LeasedRecord]) -> Steps[AlmadiaError | None]:
     """Waits for what the client has queued since it got the records. Returns the error if they must not be accepted."""
+    yield from ledger.tasks_begun()
     end = ledger.mark
     for start, sender in {(record._first_mark, record._sender) for record in records}:
         if failure := (yield from ledger.settled(start, end, sender)):

@@ -4,6 +4,7 @@
 import abc
 
 from . import _process
+from ._ledger import Ledger
 from ._records import Record
 from ._steps import Steps
 
@@ -11,6 +12,8 @@ from ._steps import Steps
 class Source(abc.ABC):
     """One thread or task at a time, except for `stop`."""
 
+    _output: Ledger | None = None
+    """The ledger for which its commits wait, if it has any."""
     _is_inherited = False
     """Whether it had begun in the parent of this forked process."""
 

@@ -5,8 +5,9 @@ import abc
 import asyncio
 import contextlib
 import datetime
+import functools
 import inspect
-from typing import AsyncIterator, Callable, NoReturn, TypeVar
+from typing import Any, AsyncIterator, Callable, Concatenate, Coroutine, NoReturn, Protocol, TypeVar
 
 from google.protobuf.message import Message
 
@@ -16,6 +17,7 @@ from ._client import ClientCore, factory
 from ._connection import M
 from ._consumer import ConsumerCore
 from ._job import Job, check_result
+from ._ledger import Ledger
 from ._options import check_keywords, strict
 from ._producer import ProducerHandle
 from ._queue import QueueCore
@@ -23,7 +25,7 @@ from ._reader import ReaderCore
 from ._records import Data, Headers, Record, serialize
 from ._rules import Delay, due_ms_of
 from ._source import Source
-from ._steps import awaitable, run_async
+from ._steps import P, T, awaitable, run_async
 from ._transaction import TransactionCore
 from ._worker import WorkerCore
 
@@ -32,15 +34,43 @@ __all__ = ["Client", "Consumer", "Producer", "Queue", "Reader", "Transaction", "
 S = TypeVar("S", bound="_Records")
 
 
+class _HasLedger(Protocol):
+    @property
+    def _ledger(self) -> Ledger: ...
+
+
+L = TypeVar("L", bound=_HasLedger)
+
+
+def _counted(send: Callable[Concatenate[L, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[L, P], Coroutine[Any, Any, T]]:
+    """Counts a call until its coroutine begins. In a task, that is only after its caller has gone on."""
+    @functools.wraps(send)
+    def method(self: L, /, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, T]:
+        self._ledger.unbegun += 1
+        return _begin_send(self._ledger, functools.partial(send, self, *args, **kwargs))
+    getattr(inspect, "markcoroutinefunction", id)(method)
+    return method
+
+
+async def _begin_send(ledger: Ledger, send: Callable[[], Coroutine[Any, Any, T]]) -> T:
+    ledger.unbegun -= 1
+    return await send()
+
+
 class _Sending(abc.ABC):
-    async def send(self, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
+    @property
+    def _ledger(self) -> Ledger:
+        return self._backlog()._ledger
+
+    @_counted
+    async def send(self, /, topic: str, value: Data, *, key: Data = None, headers: Headers = (), partition: int | None = None,
                    timestamp_ms: int = 0, record_id: Data = None, delay: Delay = None,
                    deliver_at: datetime.datetime | None = None, **unknown: NoReturn) -> Stored:
         """Returns when the record is stored, or raises why it is not. Concurrent calls share batches, and keep their order."""
         if unknown:
             check_keywords(self.send, unknown)
         task = asyncio.current_task()
-        is_whole_task = task is not None and getattr(task.get_coro(), "cr_code", None) is _Sending.send.__code__
+        is_whole_task = task is not None and getattr(task.get_coro(), "cr_code", None) is _begin_send.__code__
         with self._backlog()._sending_in(task) if task and is_whole_task else contextlib.nullcontext():
             return await (await self.send_buffered(topic, value, key=key, headers=headers, partition=partition, timestamp_ms=timestamp_ms,
                                                    record_id=record_id, delay=delay, deliver_at=deliver_at))
@@ -100,6 +130,8 @@ class _Records(Source):
         return self
 
     async def __anext__(self) -> Record:
+        if (ledger := self._output) and ledger.unbegun:
+            await asyncio.sleep(0)  # The tasks that send this record's output begin.
         record = self._take()
         if record is None:
             await asyncio.sleep(0)  # A backlog must not starve other tasks.
@@ -113,8 +145,7 @@ class Reader(ReaderCore, _Records):
 
 
 class Consumer(ConsumerCore, _Records):
-    _is_async = True
-    send = awaitable(ConsumerCore._send)
+    send = _counted(awaitable(ConsumerCore._send))
     seek = awaitable(ConsumerCore._seek)
     commit = awaitable(ConsumerCore._commit)
     close = awaitable(ConsumerCore._close)
