@@ -8,7 +8,7 @@ import type { Job } from './job';
 import { printable } from './json';
 import { positionOf, type Start } from './link';
 import { ANY, between, checkedConfig, checkOptions, differences, FLAG, isFields, TEXT, TEXTS } from './options';
-import type { Delivery, Stored } from './outgoing';
+import { Attention, type Delivery, type Stored } from './outgoing';
 import { Producer, type ProducerOptions } from './producer';
 import { Queue } from './queue';
 import { Reader, type ReaderOptions } from './reader';
@@ -91,9 +91,7 @@ export class Client {
 
   /** Resolves when all records that its producers have got so far are stored, or rejects with the first failure that nobody has seen. */
   async flush(): Promise<void> {
-    const { ledger } = this.connection;
-    await ledger.settled(ledger.mark);
-    ledger.throwUnseen();
+    await this.connection.ledger.flush(Attention.SEEN);
   }
 
   async reader(topic: string, options: ReaderOptions = {}): Promise<Reader> {
@@ -270,7 +268,7 @@ export class Client {
     await closeAll([...children]);
     ledger.isClosed = true;
     await closeAll([...ledger.sources]);
-    await this.flush().catch(note);
+    await ledger.flush(Attention.THROWN).catch(note);
     await rules.settled();
     this.connection.close();
     if (errors.length > 0) throw errors[0];

@@ -15,7 +15,7 @@ import { type HandlerCall, handlerCalls, isOutputError, outputErrorOf } from './
 import { positionOf, type Start } from './link';
 import { reasonOf, traceOf } from './log';
 import { COMMIT_MS, Membership, TICK_MS } from './membership';
-import type { Sender } from './outgoing';
+import { Attention, type Sender } from './outgoing';
 import { type Chunk, nameOf, type Owned } from './owned';
 import type { Data, ReadRecord, SendOptions, TopicPartition } from './records';
 
@@ -274,7 +274,7 @@ export class ConsumerCore {
 
   private throwOutputFailure(failure: FailedOutput & { isDue: boolean }): never {
     failure.isDue = false;
-    this.connection.ledger.markSeen(failure.from, ({ mark }) => mark < failure.to);
+    this.connection.ledger.markSeen(failure.from, ({ mark }) => mark < failure.to, Attention.THROWN);
     throw outputErrorOf(failure.error);
   }
 

@@ -171,16 +171,16 @@ export class Ledger {
   }
 
   /** These failed records need no further report. */
-  markSeen(from: number, isMeant: (record: Outgoing) => boolean): void {
+  markSeen(from: number, isMeant: (record: Outgoing) => boolean, attention = Attention.SEEN): void {
     for (const { records } of this.failures)
       if (records[records.length - 1].mark >= from)
-        for (const record of records) if (record.mark >= from && isMeant(record)) record.note(Attention.SEEN);
+        for (const record of records) if (record.mark >= from && isMeant(record)) record.note(attention);
     this.tidySoon();
   }
 
-  /** Throws the first of these failures that the program has not seen, and counts them all as seen. Its outcome covers them all. */
-  throwUnseen(isMeant: (failure: Failure) => boolean = () => true): void {
-    const unseen = this.failures.filter((failure) => isMeant(failure) && failure.records.some(isUnseen));
+  /** Throws the first of these failures that has too little attention, and counts them all as seen. Its outcome covers them all. */
+  throwUnseen(enough: Attention, isMeant: (failure: Failure) => boolean = () => true): void {
+    const unseen = this.failures.filter((failure) => isMeant(failure) && failure.records.some(({ attention }) => attention < enough));
     const errors = [...(this.summary?.isSeen === false ? [this.summary] : []), ...unseen].map(({ error }) => error);
     if (errors.length === 0) return;
     for (const { records } of unseen) for (const record of records) record.note(Attention.SEEN);
@@ -188,6 +188,11 @@ export class Ledger {
     this.tidySoon();
     const isInDoubt = errors.some((error) => error instanceof AlmadiaError && error.outcome === 'UNKNOWN');
     throw errors[0] instanceof AlmadiaError ? errors[0].withOutcome(isInDoubt) : errors[0];
+  }
+
+  async flush(enough: Attention): Promise<void> {
+    await this.settled(this.mark);
+    this.throwUnseen(enough);
   }
 
   /** Describes what an exit would lose now. */

@@ -18,6 +18,8 @@ export interface Delivery {
 /** How the program learns that a record has failed. Each level includes those before it. */
 export enum Attention {
   NONE,
+  /** A consumer has thrown it. The record may be that of other code, whose flush must not succeed. */
+  THROWN,
   /** A callback gets the failure, or a flush has thrown it. */
   SEEN,
   /** The program waits for this very record, so it decides what the failure means. */

@@ -71,7 +71,7 @@ export class Producer {
   /** Resolves when all records sent so far are stored, or rejects with the first failure that nobody has seen. */
   async flush(): Promise<void> {
     await this.settled();
-    this.throwUnseen();
+    this.throwUnseen(Attention.SEEN);
   }
 
   /** Flushes, and ends the streams. */
@@ -81,7 +81,7 @@ export class Producer {
     this.backlog.isClosed = true;
     for (const { routed, named } of this.targets.values()) for (const lane of [routed, named]) lane?.wake();
     await this.connection.rules.settled();
-    this.throwUnseen();
+    this.throwUnseen(Attention.THROWN);
   }
 
   /** @internal */
@@ -121,8 +121,8 @@ export class Producer {
     return this.backlog.changes.until(() => this.oldestMark >= mark);
   }
 
-  private throwUnseen(): void {
-    this.ledger.throwUnseen(({ source }) => source === this);
+  private throwUnseen(enough: Attention): void {
+    this.ledger.throwUnseen(enough, ({ source }) => source === this);
   }
 
   /** Every failure goes through the ledger, also that of a wrong argument, because the program may not await the call. */
@@ -153,7 +153,7 @@ export class Producer {
   /** A record that has failed alone is no reason to refuse a send. */
   private throwLostRecords(): void {
     this.backlog.hasLostRecords = false;
-    this.ledger.throwUnseen(({ source, isAlone }) => source === this && !isAlone);
+    this.ledger.throwUnseen(Attention.THROWN, ({ source, isAlone }) => source === this && !isAlone);
   }
 
   /** Fails a record that is in no batch. Whether the program awaits it shows only after the present turn. */

@@ -254,3 +254,14 @@ for (const end of ['break', 'close'])
     }
     assert.deepEqual([await committed(), await valuesOf(client, out)], [[2], ['0', '1']]);
   });
+
+test('a flush fails although a consumer has thrown the failure of its record', async (context) => {
+  const { client, name, out } = await prepare(context, 1);
+  const consumer = await client.consumer(name, name);
+  for await (const _ of consumer) {
+    await client.sendBuffered(out, '');
+    await assert.rejects(consumer.commit(), { reason: 'KEY_REQUIRED' });
+    break;
+  }
+  await assert.rejects(client.flush(), { reason: 'KEY_REQUIRED' });
+});

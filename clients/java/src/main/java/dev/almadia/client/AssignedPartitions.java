@@ -94,7 +94,7 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     this.log = log;
     this.options = options;
     this.isPolled = context.isPolled();
-    this.checkpoints = new Checkpoints(context.output(), underLock, this, isPolled);
+    this.checkpoints = new Checkpoints(context.output(), underLock, this);
     this.calls = new PartitionCallbacks(options);
     this.listener = options.listener();
     this.callbacks = callbacks;
@@ -321,6 +321,11 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     return calls.due(endedInWork::containsKey) != null;
   }
 
+  /** The current thread is about to work on records of this partition. */
+  void beginTurn(OwnedPartition partition) {
+    checkpoints.beginTurn(partition);
+  }
+
   /** Takes a call of onAssign or onRevoke; null if none is due. {@link #callEnded} follows. */
   PartitionCallbacks.@Nullable Call nextCall() {
     PartitionCallbacks.Call call = calls.due(endedInWork::containsKey);
@@ -542,11 +547,6 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
       boolean unused = commits.maybeSend(stream, owned.values());
     }
     credit.tick(stream, owned.values(), now);
-  }
-
-  /** The current thread runs the handler for this partition. */
-  void beginTurn(OwnedPartition partition) {
-    checkpoints.beginTurn(partition);
   }
 
   /** Commits these offsets once all records that the client has queued so far are stored. */

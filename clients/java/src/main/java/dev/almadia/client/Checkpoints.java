@@ -67,9 +67,6 @@ final class Checkpoints {
   /** Stands for the member in the ledger, which must not keep its buffers in memory. */
   private final Object token = new Object();
 
-  /** Whether the program polls, and so gets each failure. */
-  private final boolean isPolled;
-
   /** At most one periodic checkpoint, one for each revocation, and one for each call of commit. */
   private final Set<Checkpoint> waiting = new LinkedHashSet<>();
 
@@ -77,8 +74,7 @@ final class Checkpoints {
   private long safeMark;
 
   /** The executor runs a step later, under the lock. */
-  Checkpoints(OutputLedger output, Executor underLock, Member member, boolean isPolled) {
-    this.isPolled = isPolled;
+  Checkpoints(OutputLedger output, Executor underLock, Member member) {
     this.output = output;
     this.underLock = underLock;
     this.member = member;
@@ -146,7 +142,7 @@ final class Checkpoints {
     waiting.clear();
     long fromMark = safeMark;
     safeMark = output.mark();
-    output.repeat(fromMark, safeMark, sender -> isPolled || sourceOf(sender) != null);
+    output.repeat(fromMark, safeMark, sender -> sourceOf(sender) != null);
     member.outputFailed(
         failure,
         partition ->
@@ -155,12 +151,12 @@ final class Checkpoints {
                 sender -> sourceOf(sender) == null || partition.source.equals(sourceOf(sender))));
   }
 
-  /** The partition whose handler has sent a record; null if it is none of this member. */
+  /** The partition whose work has sent a record; null if it is none of this member. */
   private @Nullable TopicPartition sourceOf(@Nullable Object sender) {
     return sender instanceof Sender known && known.member == token ? known.source : null;
   }
 
-  /** Attributes the current thread's records to the handler of a partition. */
+  /** Attributes the current thread's records to the work on a partition. */
   void beginTurn(OwnedPartition partition) {
     OutputLedger.setCurrentJob(new Sender(token, partition.source));
   }

@@ -220,6 +220,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
    * @throws InterruptedException if the thread was interrupted
    */
   OwnedPartition.@Nullable Chunk take(int recordsMax, Duration atMost) throws InterruptedException {
+    OutputLedger.setCurrentJob(null);
     long leftNanos = atMost.toNanos();
     while (true) {
       PartitionCallbacks.Call call;
@@ -332,6 +333,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
           } else if (chunk.records().isEmpty()) {
             held.finish(partition, chunk.nextOffset());
           } else {
+            held.beginTurn(partition);
             given.add(chunk);
           }
         });

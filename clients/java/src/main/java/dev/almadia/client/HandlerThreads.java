@@ -108,7 +108,6 @@ final class HandlerThreads {
     Throwable failure = null;
     partition.workedOffset = chunk.offsetAfter(0);
     commits.beginTurn(partition);
-    membership.locked(held -> held.beginTurn(partition));
     while (done < records.size() && partition.isWanted() && !isClosing) {
       ConsumedRecord record = records.get(done);
       partition.handedOffset = Math.max(partition.handedOffset, record.offset() + 1);
@@ -127,7 +126,6 @@ final class HandlerThreads {
         break;
       }
     }
-    OutputLedger.setCurrentJob(null);
     commits.endTurn();
     endTurn(chunk, done, failure, beganNanos);
   }

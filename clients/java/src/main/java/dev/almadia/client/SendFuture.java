@@ -72,14 +72,15 @@ final class SendFuture<T> extends CompletableFuture<T> {
     setAwaited(isDone());
   }
 
-  private synchronized void noteCallback() {
+  /** The program hears of a failure, but the input of the record must still come again. */
+  synchronized void noteCallback() {
     boolean wasUnseen = isUnseen();
     hasCallback = true;
     recount(!isAwaited, wasUnseen);
   }
 
-  /** Another call reports the failure to the program, which then decides what it means. */
-  void handOver() {
+  /** The program waits for the record by another call, and so decides what its failure means. */
+  void noteWait() {
     origin.setAwaited(true);
   }
 

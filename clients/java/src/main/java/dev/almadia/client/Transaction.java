@@ -211,31 +211,27 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
    * @throws IllegalStateException if the transaction was aborted
    */
   public CommitTransactionResponse commit() {
-    handOver();
+    if (tracked != null) {
+      tracked.noteWait();
+    }
     return TransactionErrors.await(answer());
   }
 
   /**
    * Starts {@link #commit} in the background. Blocks while 64 commits of the client are in
-   * progress. The commit counts as a record of this client: a consumer's commit waits for it, and
-   * the client's close throws its failure if your program has not seen that.
+   * progress. Without offsets or accepts, the commit counts as a record of this client: a
+   * consumer's commit waits for it, and the client's close throws its failure if your program has
+   * not seen that.
    */
   public CompletableFuture<CommitTransactionResponse> commitAsync() {
-    // A worker waits for the commit that accepts its job.
-    if (!jobs.isEmpty()) {
+    // With offsets or accepts, the transaction's failure brings its own input back.
+    if (!jobs.isEmpty() || workMark != Long.MAX_VALUE) {
       return answer();
     }
     if (tracked == null) {
       tracked = calls.output().track(answer());
     }
     return tracked.copy();
-  }
-
-  /** Another call is about to report the outcome of {@link #commitAsync}. */
-  private void handOver() {
-    if (tracked != null) {
-      tracked.handOver();
-    }
   }
 
   /** The client keeps the next handle for itself. */
@@ -248,7 +244,7 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
       writer.checkOpen();
       writer.seal();
       if (previousTracked != null) {
-        previousTracked.handOver();
+        previousTracked.noteCallback();
       }
       CompletableFuture<Void> sent = new CompletableFuture<>();
       List<CompletableFuture<Void>> work = new ArrayList<>();
@@ -336,8 +332,8 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
       throw new IllegalStateException("call next once, after commit or commitAsync");
     }
     while (!unconfirmed.isEmpty() && unconfirmed.element().answer().isDone()) {
-      if (unconfirmed.element().answer().isCompletedExceptionally()) {
-        handOver();
+      if (tracked != null && unconfirmed.element().answer().isCompletedExceptionally()) {
+        tracked.noteCallback();
       }
       var unused = TransactionErrors.await(unconfirmed.element().answer());
       unconfirmed.remove();

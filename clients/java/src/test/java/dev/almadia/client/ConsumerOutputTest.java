@@ -252,7 +252,6 @@ class ConsumerOutputTest {
 
   @Test
   void aFailedOutputHoldsUpOnlyThePartitionThatSentIt() {
-    group.add(1, 20);
     List<Integer> failing = new CopyOnWriteArrayList<>();
     ConsumerListener listener =
         new ConsumerListener() {
@@ -266,11 +265,17 @@ class ConsumerOutputTest {
           if (record.partition() == 0 && record.offset() == 0) {
             var unused = sendRefused();
           }
+          handled.add(record.offset());
         };
     GroupConsumer consumer =
-        client.consumer(AUTOMATIC.withRetry(false).withListener(listener), handler);
-    await().until(() -> group.committed(1) == 20 && !failing.isEmpty());
+        client.consumer(RARELY.withRetry(false).withListener(listener), handler);
+    await().until(() -> !consumer.assignment().isEmpty());
+    group.add(1, 20);
+    await().until(() -> handled.size() == 40);
+    assertThatThrownBy(consumer::commit).hasMessageContaining(REFUSAL);
+    await().until(() -> handled.size() == 60 && !failing.isEmpty());
     consumer.close();
+    assertThat(List.of(group.committed(0), group.committed(1))).containsExactly(0L, 20L);
     assertThat(failing).containsOnly(0);
   }
 
@@ -289,5 +294,20 @@ class ConsumerOutputTest {
     consumer.close();
     assertThat(handled).filteredOn(offset -> offset == 0).hasSize(2);
     assertThat(client.flush(HANG)).isTrue();
+  }
+
+  @Test
+  void aConsumerThatThrowsTheFailureOfAnotherThreadLeavesItToThatFlush() {
+    Producer producer = producer();
+    try (GroupConsumer consumer = client.consumer(MANUAL)) {
+      firstOf(consumer);
+      Runnable send =
+          () -> {
+            var unused = producer.send(KeyValues.record("key", "value"), 7);
+          };
+      CompletableFuture.runAsync(send).join();
+      assertThatThrownBy(consumer::commit).hasMessageContaining(REFUSAL);
+    }
+    assertThatThrownBy(() -> producer.flush(HANG)).hasMessageContaining(REFUSAL);
   }
 }

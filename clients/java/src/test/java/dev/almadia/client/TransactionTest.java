@@ -343,4 +343,17 @@ class TransactionTest {
 
     assertThatThrownBy(() -> client.flush(Hang.HANG)).hasMessageStartingWith("a transaction has");
   }
+
+  @Test
+  void aChainThatHasFailedStillBlocksTheCommitOfItsInput() throws Exception {
+    Transaction offsets = client.transaction(TransactionOptions.defaults().withGroup("billing"));
+    offsets.setOffset("orders", 0, 0, 1);
+    Transaction first = client.transaction();
+    var committed = first.commitAsync();
+    commits.take().fail(ErrorReason.ERROR_REASON_TRANSACTION_FENCED);
+    await().until(committed::isDone);
+    assertThatThrownBy(first::next).isInstanceOf(AlmadiaException.class);
+
+    assertThatThrownBy(offsets::commit).hasMessageContaining("a transaction has failed");
+  }
 }
