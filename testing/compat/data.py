@@ -41,7 +41,7 @@ KIND_OF_FIRST_RELEASE = Kind(3, 5, False)
 # Protobuf's JSON leaves these out. The archive of 0.1.0 has them.
 DEFAULTS = ("0", "")
 ARCHIVE_BYTES_MAX = 1 << 20
-# No queue group of an archive sets its attempts, so each shows the default of the version that runs.
+# No queue group of an archive sets its attempts, so each with a dead-letter topic shows the default of the version that runs.
 DEFAULT_DELIVERIES = 12
 
 
@@ -139,7 +139,8 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path, is_full: bool)
         # The record gets the time of its release, which happens at each start from the archive.
         del pending["records"][0]["timestamp"]
     for group in expected.get("queue groups", {}).values():
-        group["config"]["maxDeliveries"] = DEFAULT_DELIVERIES
+        if group["config"].get("deadLetterTopic"):
+            group["config"]["maxDeliveries"] = DEFAULT_DELIVERIES
     release, cluster = RELEASES[archive.parent.name], StoredCluster(directory, kind)
     cluster.demand_kind()
     if restores := is_full and kind.has_segments:
