@@ -12,6 +12,7 @@ import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +20,9 @@ import org.slf4j.LoggerFactory;
 final class PageCache {
   /** Null if this JVM cannot unmap a file. */
   private static final @Nullable MethodHandle UNMAP = findUnmap();
+
+  /** A system call filter may forbid mincore. */
+  private static final AtomicBoolean IS_REFUSED = new AtomicBoolean();
 
   private PageCache() {}
 
@@ -46,7 +50,7 @@ final class PageCache {
    * question is mincore(2), which needs a mapping. Nothing reads through it, so it loads no page.
    */
   static boolean holds(String file, List<KafkaFileRange> ranges) {
-    if (UNMAP == null) {
+    if (UNMAP == null || IS_REFUSED.get()) {
       return false;
     }
     long start = Long.MAX_VALUE;
@@ -68,6 +72,12 @@ final class PageCache {
         }
       }
       return true;
+    } catch (Exception e) { // isLoaded throws an IOException that it does not declare.
+      if (!IS_REFUSED.getAndSet(true)) {
+        LoggerFactory.getLogger(PageCache.class)
+            .warn("sendfile is not used, because the system call mincore fails: {}", e.toString());
+      }
+      return false;
     } finally {
       unmap(UNMAP, mapped);
     }
