@@ -55,6 +55,24 @@ tests:
               runbook: docs/alerts.md#metadata_no_leader
       - {alertname: AlmadiaMetadataNoLeader, eval_time: 5m}
 
+  - name: a cluster without any broker pages, beside a healthy one
+    interval: 1m
+    input_series:
+      - {series: 'up{job="almadia", namespace="failing"}', values: 0+0x5}
+      - {series: 'almadia_metadata_has_leader{job="almadia", namespace="gone"}', values: 1 1 stale}
+      - {series: 'almadia_metadata_has_leader{job="almadia", namespace="well"}', values: 1+0x5}
+    alert_rule_test:
+      - alertname: AlmadiaMetadataNoLeader
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: almadia, namespace: failing}
+            exp_annotations: &without-metadata
+              summary: "The metadata has no leader; topics cannot be created or changed"
+              explain: METADATA_NO_LEADER
+              runbook: docs/alerts.md#metadata_no_leader
+          - exp_labels: {severity: critical, job: almadia, namespace: gone}
+            exp_annotations: *without-metadata
+
   - name: replicas are missing for longer than a restart
     interval: 1m
     input_series:

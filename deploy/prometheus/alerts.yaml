@@ -17,8 +17,13 @@ groups:
           explain: NO_LEADER
           runbook: docs/alerts.md#no_leader
 
+      # Without any broker there is no series. The targets then fail, or have recently left service discovery.
       - alert: AlmadiaMetadataNoLeader
-        expr: max by (job, namespace) (almadia_metadata_has_leader) == 0
+        expr: |
+          max by (job, namespace) (almadia_metadata_has_leader) == 0
+          or max by (job, namespace) (up{job="almadia"}) == 0
+          or (max by (job, namespace) (max_over_time(almadia_metadata_has_leader[6h]))
+            unless max by (job, namespace) (almadia_metadata_has_leader))
         for: 1m
         labels: {severity: critical}
         annotations:
