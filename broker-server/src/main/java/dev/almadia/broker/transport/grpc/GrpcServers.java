@@ -65,7 +65,9 @@ public final class GrpcServers {
   private static final int PEER_WINDOW_BYTES = 4 << 20;
   private static final int BACKLOG = 1024;
 
-  private static final long CLIENT_PING_SECONDS = 10;
+  /** Half of the advised interval, because pings that are sent on time can arrive early. */
+  private static final long CLIENT_PING_SECONDS = 5;
+
   private static final long PEER_PING_MILLIS = 400;
 
   /** The server's side pings, because a channel of this gRPC does not ping below 10 s. */
