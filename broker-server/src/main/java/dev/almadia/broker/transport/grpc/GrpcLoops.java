@@ -52,10 +52,14 @@ public final class GrpcLoops implements AutoCloseable {
         .channelType(isEpoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
   }
 
-  /** Opens a channel on these loops. It ends with them at the latest. */
+  /**
+   * Opens a channel on these loops. It ends with them at the latest. The JVM's proxy is for the
+   * outside, so no call between brokers uses it.
+   */
   public synchronized ManagedChannel open(NettyChannelBuilder builder) {
     ManagedChannel channel =
         builder
+            .proxyDetector(target -> null)
             .eventLoopGroup(loops)
             .channelType(isEpoll ? EpollSocketChannel.class : NioSocketChannel.class)
             .build();

@@ -21,25 +21,36 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Host names that Docker Compose makes. */
+/** How brokers reach each other by name. */
 @Tag("integration")
 class HostNamesTest {
-  /** A process of its own, as Java reads its file of hosts once. */
   @Test
   void aNameWithAnUnderscoreIsConnectedTo(@TempDir Path temp) throws Exception {
-    Path hosts = Files.writeString(temp.resolve("hosts"), "127.0.0.1 shop_broker_1\n");
+    assertThat(healthOf("shop_broker_1", temp)).isEqualTo("SERVING");
+  }
+
+  @Test
+  void theProxyOfTheJvmGetsNoCallBetweenBrokers(@TempDir Path temp) throws Exception {
+    assertThat(healthOf("broker.test", temp)).isEqualTo("SERVING");
+  }
+
+  /** A process of its own, as Java reads its file of hosts once. Its proxy does not listen. */
+  private static String healthOf(String host, Path temp) throws Exception {
+    Path hosts = Files.writeString(temp.resolve("hosts"), "127.0.0.1 " + host + "\n");
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Djdk.net.hosts.file=" + hosts,
+                "-Dhttps.proxyHost=127.0.0.1",
+                "-Dhttps.proxyPort=0",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Main.class.getName())
+                Main.class.getName(),
+                host)
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
 
-    assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-        .isEqualTo("SERVING");
+    return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
 
   static final class Main {
@@ -53,7 +64,7 @@ class HostNamesTest {
               .start();
       ManagedChannel channel =
           OutboundPeer.nettyChannel(
-              new Endpoint("shop_broker_1", server.getPort()),
+              new Endpoint(args[0], server.getPort()),
               InsecureChannelCredentials.create(),
               new GrpcLoops("test", 1));
       System.out.print(
