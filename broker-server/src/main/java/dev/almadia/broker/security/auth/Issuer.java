@@ -19,7 +19,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.text.ParseException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Requests to the JWT issuer. Any thread; every method blocks. No exception quotes a token. */
 final class Issuer {
@@ -110,11 +114,29 @@ final class Issuer {
         http.getOutputStream().write(form.getBytes(StandardCharsets.UTF_8));
       }
       if (http.getResponseCode() != HttpURLConnection.HTTP_OK) {
-        throw new IOException(uri + " answered with status " + http.getResponseCode());
+        throw new IOException(
+            uri
+                + " answered with status "
+                + http.getResponseCode()
+                + reasonOf(http.getErrorStream()));
       }
       return read(http.getInputStream());
     } finally {
       http.disconnect();
+    }
+  }
+
+  /** The reason in an error response of RFC 6749; empty if it has none. */
+  static String reasonOf(@Nullable InputStream body) {
+    try {
+      Map<String, Object> refusal = body == null ? Map.of() : read(body);
+      return Stream.of("error", "error_description")
+          .map(refusal::get)
+          .filter(Objects::nonNull)
+          .map(text -> ": " + SafeText.of(text.toString()))
+          .collect(Collectors.joining());
+    } catch (IOException notJson) {
+      return "";
     }
   }
 
