@@ -5,6 +5,7 @@ import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import com.google.gson.JsonObject;
 import dev.almadia.broker.config.DevSettings;
+import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.server.Broker;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
@@ -25,9 +26,12 @@ final class DevBroker {
   private @Nullable Path temporary;
 
   /** The defaults for development, under the settings of the command line. */
-  synchronized Map<String, String> settings(Map<String, String> given, boolean forTests)
+  synchronized Map<String, String> settings(
+      Map<String, String> given, Map<String, String> environment, boolean forTests)
       throws IOException {
-    String named = given.get("data");
+    // A test's broker is always new, whatever the developer's shell has set.
+    String variable = forTests ? null : environment.get(Setting.DATA.variable());
+    String named = given.getOrDefault("data", variable);
     temporary = named == null ? Files.createTempDirectory("almadia-dev-") : null;
     Path data = named == null ? Objects.requireNonNull(temporary) : Path.of(named);
     Map<String, String> settings =

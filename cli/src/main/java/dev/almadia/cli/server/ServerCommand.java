@@ -46,7 +46,7 @@ public final class ServerCommand extends ConsoleCommand {
   @Option(
       names = "--dev",
       description =
-          "Run one broker for development: with the Kafka port at 9092, temporary data unless --data is given, and topics that are created at their first use")
+          "Run one broker for development: with the Kafka port at 9092, temporary data unless --data or ALMADIA_DATA is given, and topics that are created at their first use")
   private boolean dev;
 
   @Option(
@@ -170,7 +170,7 @@ public final class ServerCommand extends ConsoleCommand {
     SystemdStatus systemd = SystemdStatus.follow(() -> running);
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(systemd), "almadia-stop"));
     try {
-      run(load(dev ? devBroker.settings(overrides(), forTests) : overrides()));
+      run(load(dev ? devBroker.settings(overrides(), System.getenv(), forTests) : overrides()));
     } catch (CliException e) {
       systemd.stop(String.valueOf(e.getMessage()));
       throw e;
