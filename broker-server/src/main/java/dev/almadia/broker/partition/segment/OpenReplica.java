@@ -44,7 +44,7 @@ final class OpenReplica {
 
   private boolean isWanted;
   private boolean awaitsRoom;
-  private boolean rollsForWaste;
+  private boolean awaitsRollForWaste;
   private boolean yieldsToWriters = true;
   private int runningRolls;
 
@@ -72,7 +72,7 @@ final class OpenReplica {
 
   /** Whether a roll will free the journal files that hold its log. */
   boolean isRolling() {
-    return rollsForWaste || runningRolls > 0 || !segments.isEmpty();
+    return awaitsRollForWaste || runningRolls > 0 || !segments.isEmpty();
   }
 
   boolean yieldsToWriters() {
@@ -149,11 +149,11 @@ final class OpenReplica {
     }
     RollRules.Unrolled log = measure(view, unrolledOffset);
     if (log == null || log.bytes() < RollRules.measuredBytes(work.limits)) {
-      rollsForWaste = false;
+      awaitsRollForWaste = false;
       awaitsRoom = false;
       return;
     }
-    rollsForWaste = rules.rollsForWaste(log);
+    awaitsRollForWaste = rules.awaitsRollForWaste(log, list.segments().size());
     isWanted = rules.wantsOpenSegment(log);
     head = segments.peekFirst();
     if (!isWanted && head != null && rules.isOnTrial(head.roll.isFull(), waitedMs(head))) {
@@ -364,7 +364,7 @@ final class OpenReplica {
   /** Deletes the open segments of a replica that has gone, or whose disk is low. */
   void forget() {
     discard();
-    rollsForWaste = false;
+    awaitsRollForWaste = false;
   }
 
   /** Deletes the open segments. If they had bytes, it opens none until the list changes. */

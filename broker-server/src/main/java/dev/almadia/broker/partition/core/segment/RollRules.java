@@ -69,12 +69,27 @@ public record RollRules(TopicConfig config, SegmentLimits limits) {
   }
 
   /** Whether the log has large batches, and its leader rolls it if its files become wasteful. */
-  public boolean rollsForWaste(Unrolled log) {
+  boolean rollsForWaste(Unrolled log) {
     return allowsOpenSegment()
         && !TopicTiering.isOn(config)
         && hasLargeBatches(log)
         && !isSmall(log.bytes())
         && isKeptLong(log);
+  }
+
+  /**
+   * Whether the store should leave the log's wasteful files to a roll. That roll comes only if much
+   * of the log lies in such files, so the wait for it has a limit.
+   */
+  public boolean awaitsRollForWaste(Unrolled log, int listedSegments) {
+    return rollsForWaste(log)
+        && log.ageMs() < wasteAgeMs(log, listedSegments) + 2 * limits.plainAgeMs();
+  }
+
+  private long wasteAgeMs(Unrolled log, int listedSegments) {
+    return limits.isFull(log.bytes(), log.records())
+        ? limits.plainAgeMs()
+        : openMs(log.bytes(), listedSegments);
   }
 
   /**
@@ -131,7 +146,7 @@ public record RollRules(TopicConfig config, SegmentLimits limits) {
   boolean isDue(Unrolled log, int listedSegments, LongSupplier packedBytes) {
     boolean isFull = limits.isFull(log.bytes(), log.records());
     if (rollsForWaste(log)) {
-      return log.ageMs() >= (isFull ? limits.plainAgeMs() : openMs(log.bytes(), listedSegments))
+      return log.ageMs() >= wasteAgeMs(log, listedSegments)
           && packedBytes.getAsLong() <= log.bytes() - log.bytes() / WASTEFUL_PART;
     }
     return isFull

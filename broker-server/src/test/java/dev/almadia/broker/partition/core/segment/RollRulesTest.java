@@ -94,6 +94,12 @@ class RollRulesTest {
   }
 
   @Test
+  void theStoreWaitsOnlyAWhileForARollThatMayNeverBeDue() {
+    assertThat(rules().awaitsRollForWaste(log(2 * FULL, LARGE, 14), 0)).isTrue();
+    assertThat(rules().awaitsRollForWaste(log(2 * FULL, LARGE, 15), 0)).isFalse();
+  }
+
+  @Test
   void rollsByAgeNeverFillTheListInAHundredYears() {
     int segments = 0;
     for (long ms = 0; ms < TimeUnit.DAYS.toMillis(36_500); segments++) {
